@@ -13,7 +13,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.kernel.settings.datasets import datasets
 from tests.support.outside_data import skip_without
@@ -46,7 +46,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
         patch.setattr("feitian_sim.kernel.jit.compiled._import_backend", _reject_compilation)
-        with compiling("never"):
+        with set_compile_mode("never"):
             return (yield)
 
 

@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
 from feitian_sim.experiments.runs.stored_requests import tabulate_requests
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.build import build_report
 from feitian_sim.report.commands.durability import tabulate_estimates
 from feitian_sim.report.formats.notebook import format_cell
@@ -337,9 +337,9 @@ class CheckResults(Displayed):
         found = self._checked.found
         if found.failed:
             labels = ", ".join(dict.fromkeys(finding.label for finding in found.failed))
-            first = f"{len(found.failed)} of {counted(self.seeds, 'seed')} violate {labels}."
+            first = f"{len(found.failed)} of {pluralize(self.seeds, 'seed')} violate {labels}."
         else:
-            first = f"no invariant was violated in {counted(self.seeds, 'seed')}."
+            first = f"no invariant was violated in {pluralize(self.seeds, 'seed')}."
         leaks = [f"Not repeatable: {leak}" for leak in self._checked.leaks]
         idle = [f"Never evaluated: {', '.join(found.unevaluated)}."] if found.unevaluated else []
         return "\n".join([f"{'Passed' if self.ok else 'FAILED'}: {first}", *leaks, *idle])
@@ -352,7 +352,7 @@ class CheckResults(Displayed):
     @property
     def _report(self) -> Report:
         notes = [
-            f"Seed {saved.finding.seed}, shrunk to {counted(saved.shrunk.faults, 'fault')}: {saved.path}"
+            f"Seed {saved.finding.seed}, shrunk to {pluralize(saved.shrunk.faults, 'fault')}: {saved.path}"
             for saved in self.shrunk
         ]
         about = f"{self.document['scenario']}, profile {self.document['profile']}, digest {self.document['digest'][:12]}"

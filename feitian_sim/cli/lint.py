@@ -27,7 +27,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
     """
-    from feitian_sim.kernel.number_format import counted
+    from feitian_sim.kernel.number_format import pluralize
     from feitian_sim.runtime.lint import ScenarioProblems
     from feitian_sim.scenario import load
     from feitian_sim.scenario.lint.batched_limits import memory_problems
@@ -50,7 +50,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
             text = str(problem)
             click.echo(text if level == "error" else f"{problem.position}: {level}: {problem.message}")
         warnings = sum(level == "warning" for level, _ in problems)
-        counts = counted(len(files), "file"), counted(wrong, "error"), counted(warnings, "warning")
+        counts = pluralize(len(files), "file"), pluralize(wrong, "error"), pluralize(warnings, "warning")
         click.echo(", ".join(counts), err=True)
     return ExitCode.REJECTED if wrong else ExitCode.DONE
 

@@ -110,4 +110,4 @@ def counted(count: int, noun: str) -> str:
     """A count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
     from feitian_sim.kernel import number_format
 
-    return number_format.counted(count, noun)
+    return number_format.pluralize(count, noun)

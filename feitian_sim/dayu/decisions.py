@@ -11,7 +11,7 @@ from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.dayu.stalls import find_open_wait
 from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, describe_log_catch_ups, iterate_facts
 
 
@@ -44,7 +44,7 @@ def _describe_skipped(tables: Tables, rollout: int) -> Iterator[Action]:
         return
     back_s = tables.lookup("dayu.node_back", "machine", "time_s")
     caught_up = sum(back_s.get(machine, -inf) >= time_s for machine, time_s in skipped.items())
-    machines = counted(len(skipped), "offline machine")
+    machines = pluralize(len(skipped), "offline machine")
     text = f"skips {machines} ({format_list(skipped)}), and updates {caught_up or 'none'} later"
     yield Action(text, min(skipped.values()), max(skipped.values()))
 

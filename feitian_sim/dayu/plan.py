@@ -16,7 +16,7 @@ from feitian_sim.dayu.config import PackageConfig, StrategyConfig
 from feitian_sim.dayu.ports import PACKAGE as PACKAGE
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, WORKER_ROLE
 from feitian_sim.kernel import record
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.versions import version_numbers
 
 #: Dayu's own module.
@@ -228,7 +228,7 @@ def role_batches(
             needed = needed if role.tolerated is None else f"its quorums need {role.quorum}"
             raise PlanRejected(
                 ("strategy", "max_unavailable", role.name),
-                f"{at_once} of the {counted(count, 'server')} of {role.name} at once leave "
+                f"{at_once} of the {pluralize(count, 'server')} of {role.name} at once leave "
                 f"{max(0, count - at_once)}, and {needed}: "
                 "restart fewer at once, run more of them, or set dayu.strategy.allow_outage",
             )

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import itemgetter
 
-from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.kernel.measures.intervals import merge_intervals
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.metrics import bottleneck as pangu
 from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
@@ -55,7 +55,7 @@ def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
 
 def measure_degraded_without_majority_s(tables: Tables) -> float:
     """Return the seconds in which data was degraded while Nuwa or Pangu's masters had no majority."""
-    outages = merged(
+    outages = merge_intervals(
         (start_s, min(end_s, tables.duration_s))
         for group in _REPAIR_GROUPS
         for start_s, end_s in list_leaderless(tables, group)

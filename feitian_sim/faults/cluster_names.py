@@ -103,7 +103,7 @@ def list_clients(cluster: ClusterConfig) -> tuple[str, ...]:
 def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
     """Return the names of all parts of ``cluster``; ``roles`` maps a role to the machines that run it."""
     racks, zones = cluster.rack_names, cluster.zone_names
-    kinds = dict(cluster.inventory.named())
+    kinds = dict(cluster.inventory.list_servers())
     servers = tuple(kinds)
     clients = list_clients(cluster)
     machines = servers + clients

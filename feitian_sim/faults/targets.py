@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
 from feitian_sim.hardware.config import FILL_IN_RACKS, ClusterConfig
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 
 if TYPE_CHECKING:
     from feitian_sim.faults.fault import Fault, Target, Unit
@@ -274,7 +274,7 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         members, wanted = len(where.roles[target.follower]), int(target.value or 1) if target.mode == "fixed" else 1
         if members <= wanted:
             problems.append(
-                f"target.follower needs {counted(wanted + 1, 'server')} of {target.follower}, the leader "
+                f"target.follower needs {pluralize(wanted + 1, 'server')} of {target.follower}, the leader "
                 f"included, but there "
                 f"are {members}: add servers, or say leader"
             )

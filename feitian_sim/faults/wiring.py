@@ -117,7 +117,7 @@ def _span(fault: Fault) -> tuple[int, float]:
 
 def _end_elision(datacenter: DataCenter, injector: FaultyMessages, until_ns: float) -> None:
     datacenter.network.install_injector(injector, until_ns)
-    datacenter.changed()
+    datacenter.announce_change()
 
 
 class InstalledFault:

@@ -32,9 +32,9 @@ from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.fuxi.service.description import HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.distributions import Constant
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, nearest
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
@@ -63,11 +63,11 @@ def fuxi_is_possible(scenario: LintContext) -> Iterator[Problem]:
         message = f"nothing is left to hand out: machines have {cores} cores"
         yield scenario.problem(("fuxi", "resources", "reserved_cores"), message)
     elif reserved.reserved_memory >= memory:
-        message = f"nothing is left to hand out: machines have {rounded_size(memory)} of memory"
+        message = f"nothing is left to hand out: machines have {format_rounded_size(memory)} of memory"
         yield scenario.problem(("fuxi", "resources", "reserved_memory"), message)
     elif not any(fits(fuxi.master_unit, there) for there, _ in offered):
         maximum = max(there for there, _ in offered)
-        text = f"{maximum[0] / MILLICORES:g} cores and {rounded_size(maximum[1])}"
+        text = f"{maximum[0] / MILLICORES:g} cores and {format_rounded_size(maximum[1])}"
         message = f"no machine could run an application's master: each offers {text} beside what fuxi.resources reserves"
         yield scenario.problem(("fuxi", "application_master"), message)
     if fuxi.packages and scenario.config(PanguConfig) is None:
@@ -237,7 +237,7 @@ def _too_much(resource: str, amount: int, maximum: int) -> str:
             f"a worker needs {format_gpus(amount)} of the model {model}, and a machine has {maximum / ONE_GPU:g} at most"
         )
     if resource in PHYSICAL:
-        text = f"a worker needs {rounded_size(amount)} of {resource}, and a machine offers {rounded_size(maximum)}"
+        text = f"a worker needs {format_rounded_size(amount)} of {resource}, and a machine offers {format_rounded_size(maximum)}"
         return f"{text} beside fuxi.resources.reserved_memory" if resource == MEMORY else text
     return f"a worker needs {amount} of {resource}, and a machine offers {maximum}: see fuxi.resources.virtual"
 
@@ -322,7 +322,7 @@ def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
             is_bundled = min(producers, cluster.server_count) * consumers > shuffle.bundle_above
             if is_bundled and fetches / (fetches + disks - 1) < 0.85:
                 message = (
-                    f"a bundled shuffle has only {fetches} fetches for {counted(disks, 'disk')}; if disks limit "
+                    f"a bundled shuffle has only {fetches} fetches for {pluralize(disks, 'disk')}; if disks limit "
                     f"it, the job can end "
                     "earlier than with single transfers: raise fuxi.jobs.shuffle.bundle_above to compare"
                 )
@@ -380,7 +380,7 @@ def services_fit(scenario: LintContext) -> Iterator[Problem]:
             room = count_slots(vector, offered)
             short = [name for name, sum_, maximum in zip(dimensions.names, wanted, total, strict=True) if sum_ > maximum]
             if room < role.instances or short:
-                reason = f"there is room for {room} of them on {counted(cluster.server_count, 'machine')}"
+                reason = f"there is room for {room} of them on {pluralize(cluster.server_count, 'machine')}"
                 if room >= role.instances:
                     reason = f"with the service's master and the roles before it there is not enough {short[0]}"
                 message = f"not all {role.instances} workers can ever run: {reason}"

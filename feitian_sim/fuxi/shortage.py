@@ -8,8 +8,8 @@ from feitian_sim.fuxi.facts import UnitsWanted
 from feitian_sim.fuxi.resources import CPU, GPU, MILLICORES, PHYSICAL, Vector, count_slots, format_gpus, other_than
 from feitian_sim.fuxi.scheduler.inspection import Waiting
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
-from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.number_format import pluralize
+from feitian_sim.kernel.units import format_rounded_size
 
 
 def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
@@ -48,7 +48,7 @@ def _reason(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting
         more = "no more than it has" if has_any else f"{'less' if request.room else 'nothing'}: see fuxi.schedule.groups"
         return f"{requested}, and quota group {request.group} may have {more}", not has_any
     down = scheduler.standing().count_down()
-    lost = f"; {down} of {counted(len(scheduler.places), 'machine')} cannot be used" if down else ""
+    lost = f"; {down} of {pluralize(len(scheduler.places), 'machine')} cannot be used" if down else ""
     return (
         f"{requested}, which {'the machines do not have' if count > 1 else 'no machine has'} free{lost}{masters}",
         False,
@@ -76,5 +76,5 @@ def amounts(scheduler: Scheduler, vector: Vector) -> str:
         elif name.startswith(other_than("")) and amount:
             parts.append(f"no {name.removeprefix(other_than(''))}")
         elif amount:
-            parts.append(f"{rounded_size(amount)} of {name}" if name in PHYSICAL else f"{amount} {name}")
+            parts.append(f"{format_rounded_size(amount)} of {name}" if name in PHYSICAL else f"{amount} {name}")
     return " and ".join(parts)

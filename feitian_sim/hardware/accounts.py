@@ -72,22 +72,22 @@ class DiskAccount:
         self.requests = 0
         self.latency_ns = 0
 
-    def moved(self, owner: Owner, size_bytes: int) -> None:
+    def record_bytes(self, owner: Owner, size_bytes: int) -> None:
         """Record that a process reads or writes ``size_bytes``."""
         self._machine.of(owner).disk_bytes += size_bytes
 
-    def transferred(self, owner: Owner | None, size_bytes: int) -> None:
+    def record_transfer(self, owner: Owner | None, size_bytes: int) -> None:
         """Charge a completed transfer that the disk served as a single request."""
         self.bulk_bytes += size_bytes
         self._machine.of_disk_user(owner).disk_bytes += size_bytes
 
-    def started(self, job: Job) -> None:
+    def on_job_started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         self.busy.change(1)
         if job.since_ns < 0:
             job.since_ns = self._sim.now
 
-    def ended(self, job: Job, *, done: bool) -> None:
+    def on_job_ended(self, job: Job, *, done: bool) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         self.busy.change(-1)
         if done:
@@ -202,7 +202,7 @@ class MachineAccount:
         """CPU time of all processes, in thousandths of a core times nanoseconds."""
         return sum([process.cpu.total for process in self.processes.values()])
 
-    def started(self, job: Job) -> None:
+    def on_job_started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         job.account = account = self.of(job.owner)
         account.cpu.change(ONE)
@@ -210,11 +210,11 @@ class MachineAccount:
         if job.since_ns >= 0:
             self.waited_ns += self._sim.now - job.since_ns
 
-    def ended(self, job: Job, *, done: bool) -> None:
+    def on_job_ended(self, job: Job, *, done: bool) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         job.account.cpu.change(-ONE)
 
-    def did(self, role: str, cpu_ns: int, sent: Sequence[int]) -> None:
+    def charge_work(self, role: str, cpu_ns: int, sent: Sequence[int]) -> None:
         """Charge ``role`` for work not simulated as events: ``cpu_ns`` of CPU, and messages of sizes ``sent``."""
         account, sent_bytes = self.process(role), sum(sent)
         account.cpu.add(cpu_ns * ONE)
@@ -276,12 +276,12 @@ def keep_account(machine: Machine, network: Network) -> None:
 class FlowAccounting:
     """Notifies the usage accounting of each machine that a bulk transfer crosses."""
 
-    def started(self, flow: Flow) -> None:
+    def on_flow_started(self, flow: Flow) -> None:
         """Notify the account of each machine involved that a transfer has started."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.start(flow)
 
-    def ended(self, flow: Flow) -> None:
+    def on_flow_ended(self, flow: Flow) -> None:
         """Notify the account of each machine involved that a transfer is about to end."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.end(flow)

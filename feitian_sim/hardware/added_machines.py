@@ -62,7 +62,7 @@ def install_added(cluster: ClusterConfig) -> None:
         zone = min(zones, key=sizes.__getitem__)
         racks = zones[zone]
         if is_rack or not free[zone]:
-            rack = _unused("r", len(names) - len(zones), names)
+            rack = _find_unused_name("r", len(names) - len(zones), names)
             names.add(rack)
             racks[rack] = []
             free[zone].append(rack)
@@ -70,7 +70,7 @@ def install_added(cluster: ClusterConfig) -> None:
             rack = min((len(racks[name]), name) for name in free[zone])[1]
         rows = racks[rack]
         for _ in range(slots if is_rack else 1):
-            name = _unused("m", len(rows), {row.name for row in rows})
+            name = _find_unused_name("m", len(rows), {row.name for row in rows})
             rows.append(ListedMachine("", kind.name, kind.machine, name, rack, zone, is_rack_unknown=is_rack_unknown))
             sizes[zone] += kind.machine.capacity_bytes
         if len(rows) == slots:
@@ -89,7 +89,7 @@ def _racks_by_zone(cluster: ClusterConfig) -> dict[str, dict[str, list[ListedMac
     zone_names = cluster.zone_names or ("",)
     rows = cluster.listed_rows or [
         ListedMachine("", kind.name, kind.machine, name.partition("/")[2], name.partition("/")[0])
-        for name, kind in cluster.inventory.named()
+        for name, kind in cluster.inventory.list_servers()
     ]
     zones: dict[str, dict[str, list[ListedMachine]]] = {}
     for row in rows:
@@ -98,5 +98,5 @@ def _racks_by_zone(cluster: ClusterConfig) -> dict[str, dict[str, list[ListedMac
     return zones
 
 
-def _unused(prefix: str, first: int, taken: Container[str]) -> str:
+def _find_unused_name(prefix: str, first: int, taken: Container[str]) -> str:
     return next(name for number in count(first) if (name := f"{prefix}{number}") not in taken)

@@ -113,7 +113,7 @@ class MachineClock:
         if time_ns is None:
             return Timer(None, (), owner)
         if self._sim.delays:
-            time_ns += self._sim.injected_delay_ns("timer", self._machine, max(time_ns, self._sim.now))
+            time_ns += self._sim.get_injected_delay_ns("timer", self._machine, max(time_ns, self._sim.now))
         return owner.timer(max(0, time_ns - self._sim.now), callback, *args)
 
     def on_change(self, owner: Owner, callback: Callable[[], object]) -> None:

@@ -17,7 +17,7 @@ from pydantic import (
 )
 from pydantic_core import PydanticKnownError
 
-from feitian_sim.hardware.disk.models import DISKS, DiskConfig, DiskGroup, known_disk
+from feitian_sim.hardware.disk.models import DISKS, DiskConfig, DiskGroup, check_disk
 from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachine, ListedMachines, inventory_of, problem_of_kinds
 from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork, ZonesConfig
 from feitian_sim.hardware.power.models import MachinePower
@@ -115,11 +115,11 @@ class MachineConfig(StrictModel):
 
     @field_validator("disk")
     @classmethod
-    def _known_disk(cls, value: str | DiskConfig) -> str | DiskConfig:
-        return known_disk(value)
+    def _check_disk(cls, value: str | DiskConfig) -> str | DiskConfig:
+        return check_disk(value)
 
     @model_validator(mode="after")
-    def _gpus_are_counted(self) -> Self:
+    def _check_gpu_count(self) -> Self:
         if self.gpu is not None and self.gpus is None:
             raise ValueError(f"a machine has a model of GPU, {self.gpu}, and no number of them: add gpus, for example 8")
         return self
@@ -471,7 +471,7 @@ class ClusterConfig(StrictModel):
         if common is None or not isinstance(kinds, list | tuple):
             return kinds
         written = common.model_dump(mode="json", exclude_none=True)
-        return [_completed(kind, written) for kind in kinds]
+        return [_complete_kind(kind, written) for kind in kinds]
 
     @field_validator("machines", mode="after")
     @classmethod
@@ -592,7 +592,7 @@ class ClusterConfig(StrictModel):
         fills = self.initial_fill
         if fills is None:
             return None
-        servers = zip(fills, self.inventory.named(), strict=True)
+        servers = zip(fills, self.inventory.list_servers(), strict=True)
         return tuple(round(fill * kind.machine.capacity_bytes) for fill, (_, kind) in servers)
 
     @property
@@ -702,7 +702,7 @@ class ClusterConfig(StrictModel):
         return sum(kind.count * kind.machine.disk_count for kind in self.kinds)
 
 
-def _completed(kind: Any, common: dict[str, Any]) -> Any:
+def _complete_kind(kind: Any, common: dict[str, Any]) -> Any:
     """Return the raw configuration of a machine kind, with missing machine keys filled in from ``common``."""
     own = kind.get("machine", {}) if isinstance(kind, dict) else None
     if not isinstance(own, dict):

@@ -84,7 +84,7 @@ class Daemon:
         self._runaway_cores = 0
         self._runaway: Owner | None = None
         #: Returns the bytes of memory that it holds now, besides the base and its children's.
-        self.holds: Callable[[], int] = _nothing_held
+        self.holds: Callable[[], int] = _get_zero_bytes
         #: Returns the processes that run under it and can be killed alone, each with its bytes of memory.
         self.children: Callable[[], Sequence[tuple[int, Owner]]] = tuple
         #: If it only stands for its children: callbacks that get the time at which the next one starts. Otherwise None.
@@ -131,11 +131,11 @@ class Daemon:
         if self.release.start_ns:
             self._is_starting = True
             self._attempts += 1
-            self.machine.sim.call_later(self.release.start_ns, self._started, self._attempts, self.release)
+            self.machine.sim.call_later(self.release.start_ns, self._on_started, self._attempts, self.release)
         else:
             self._start(self.release)
 
-    def _started(self, attempt: int, release: Release) -> None:
+    def _on_started(self, attempt: int, release: Release) -> None:
         if self._is_starting and self._attempts == attempt:
             self._is_starting = False
             self._start(release)
@@ -278,7 +278,7 @@ class Daemon:
             return 0
         memory = self.machine.memory
         held_bytes = BASE_BYTES + self.running.memory_bytes + self.holds()
-        held_bytes += memory.leaked_bytes(self) if memory.leaks else 0
+        held_bytes += memory.compute_leaked_bytes(self) if memory.leaks else 0
         children = self.children()
         return held_bytes + sum([of_child for of_child, _ in children]) if children else held_bytes
 
@@ -313,6 +313,6 @@ def _always() -> bool:
     return True
 
 
-def _nothing_held() -> int:
+def _get_zero_bytes() -> int:
     """Default memory callback: the process uses no memory beyond the fixed per-process amount."""
     return 0

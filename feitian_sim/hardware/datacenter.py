@@ -98,7 +98,7 @@ class DataCenter:
         #: Whether machines keep accounts.
         self.measured = measured
         everywhere = (*self.machines, *self.client_machines)
-        self.network = Network(sim, config, everywhere, self.changed, measured=measured)
+        self.network = Network(sim, config, everywhere, self.announce_change, measured=measured)
         for _, alike in groupby(self.machines, lambda machine: id(machine.config)):
             machines = list(alike)
             disks = list(enumerate(machines[0].config.disk_configs))
@@ -131,7 +131,7 @@ class DataCenter:
                 rack_name=rack.name,
                 kind=kind,
                 power_domain=rack.power_domain,
-                changed=self.changed,
+                changed=self.announce_change,
                 zone=zones[position],
             )
             for position, kind in enumerate(kinds)
@@ -142,15 +142,15 @@ class DataCenter:
 
     def machine(self, name: str) -> Machine:
         """The machine called ``r3/m12`` or ``clients/m0``. Raises :class:`NoSuchHardware`."""
-        return _named(self._machines_by_name, "machine", name)
+        return _look_up(self._machines_by_name, "machine", name)
 
     def disk(self, name: str) -> Disk:
         """The disk called ``r3/m12/d0``, or as in the machine list. Raises :class:`NoSuchHardware`."""
-        return _named(self._disks_by_name, "disk", name)
+        return _look_up(self._disks_by_name, "disk", name)
 
     def rack(self, name: str) -> Rack:
         """The rack called ``r3`` or ``clients``. Raises :class:`NoSuchHardware`."""
-        return _named(self._racks_by_name, "rack", name)
+        return _look_up(self._racks_by_name, "rack", name)
 
     # Changes and samples
 
@@ -164,7 +164,7 @@ class DataCenter:
         if owner is not None:
             owner.on_death(lambda: self._listeners.pop(callback, None))
 
-    def changed(self, machine: Machine | None = None) -> None:
+    def announce_change(self, machine: Machine | None = None) -> None:
         """Recheck the network's flows, then call the listeners; machines and the network call this after a change."""
         self.network.recheck()
         for listener in list(self._listeners):
@@ -196,14 +196,14 @@ class DataCenter:
         """Publish the traffic and the energy used so far, if there is a subscriber."""
         if not self.sim.facts.wants(Traffic) and not self.sim.facts.wants(EnergyUsed):
             return
-        carried = self.network.carried()
+        carried = self.network.sum_carried()
         for link_class, (size_bytes, _) in sorted(carried.items()):
             self.sim.emit(Traffic(link_class, size_bytes))
-        for part, joules in self.energy.used(carried).items():
+        for part, joules in self.energy.sum_joules(carried).items():
             self.sim.emit(EnergyUsed(part, joules))
 
 
-def _named(parts: Mapping[str, Part], what: str, name: str) -> Part:
+def _look_up(parts: Mapping[str, Part], what: str, name: str) -> Part:
     part = parts.get(name)
     if part is None:
         raise NoSuchHardware(f"no {what} is called {name!r} (from {next(iter(parts), 'none')} on)")

@@ -79,7 +79,7 @@ class DisksKeepTheirLimits(Invariant):
         self._ends: set[tuple[str, int, int]] = set()
 
     @on("hardware.disk_accessed")
-    def _accessed(self, now_ns: int, access: facts.DiskAccessed) -> None:
+    def _on_disk_access(self, now_ns: int, access: facts.DiskAccessed) -> None:
         self.evaluated += 1
         busy_ns = access.size_bytes / access.bytes_per_s * SECOND
         if (access.channel, access.chunk, access.offset_bytes) not in self._ends:
@@ -96,7 +96,7 @@ class DisksKeepTheirLimits(Invariant):
             self.violate(now_ns, f"{access.channel} completed {excess}")
 
     @on("hardware.machine_crashed", "hardware.disk_failed")
-    def _stopped(self, _: int, fact: facts.MachineCrashed | facts.DiskFailed) -> None:
+    def _on_stopped(self, _: int, fact: facts.MachineCrashed | facts.DiskFailed) -> None:
         # A small transfer is published when its turn comes, so the last one may have been cut off.
         for channel in [name for name in self._work if name.startswith(f"{fact.machine}/")]:
             del self._work[channel]
@@ -116,16 +116,16 @@ class ReadsAreCovered(Invariant):
         self._available_bytes = 0
 
     @on("hardware.disk_accessed")
-    def _accessed(self, _: int, access: facts.DiskAccessed) -> None:
+    def _on_disk_access(self, _: int, access: facts.DiskAccessed) -> None:
         if access.is_read:
             self._available_bytes += access.size_bytes
 
     @on("pangu.read_without_disk")
-    def _cached(self, _: int, hit: _ReadWithoutDisk) -> None:
+    def _on_cache_hit(self, _: int, hit: _ReadWithoutDisk) -> None:
         self._available_bytes += hit.size_bytes
 
     @on("pangu.operation")
-    def _delivered(self, now_ns: int, operation: _Operation) -> None:
+    def _on_delivered(self, now_ns: int, operation: _Operation) -> None:
         if operation.op == "read" and operation.ok:
             self.evaluated += 1
             self._available_bytes -= operation.size_bytes
@@ -150,7 +150,7 @@ class LinksKeepTheirCapacity(Invariant):
         self._work: defaultdict[str, _Work] = defaultdict(_Work)
 
     @on("hardware.link_crossed")
-    def _crossed(self, now_ns: int, transfer: facts.LinkCrossed) -> None:
+    def _on_link_crossed(self, now_ns: int, transfer: facts.LinkCrossed) -> None:
         self.evaluated += 1
         excess = self._work[transfer.link].add(
             transfer.start_ns, now_ns, transfer.size_bytes / transfer.bytes_per_s * SECOND

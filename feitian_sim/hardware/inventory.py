@@ -14,7 +14,7 @@ from functools import lru_cache
 from itertools import groupby
 from typing import TYPE_CHECKING
 
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import MachineConfig, MachineKind
@@ -110,7 +110,7 @@ class Inventory:
             for _ in range(racks):
                 yield [self.kinds[number] for number, count in filling for _ in range(count)]
 
-    def named(self) -> Iterator[tuple[str, Kind]]:
+    def list_servers(self) -> Iterator[tuple[str, Kind]]:
         """The name and the kind of each server, by index."""
         names = iter(self.names)
         for rack, kinds in enumerate(self.by_rack()):
@@ -181,7 +181,7 @@ def problem_of_kinds(kinds: Sequence[MachineKind], racks: int | None, machines_p
     for kind in kinds:
         if (kind.per_rack or 0) > machines_per_rack:
             return (
-                f"a rack has room for {counted(machines_per_rack, 'machine')} (machines_per_rack), and {kind.name} wants "
+                f"a rack has room for {pluralize(machines_per_rack, 'machine')} (machines_per_rack), and {kind.name} wants "
                 f"{kind.per_rack} in each"
             )
     own = sum(kind.racks or 0 for kind in kinds)
@@ -189,7 +189,7 @@ def problem_of_kinds(kinds: Sequence[MachineKind], racks: int | None, machines_p
     if own + bool(shared) > racks or (own < racks and not shared):
         left = f"{racks - own} are left" if own <= racks else f"that is {own - racks} too many"
         remedy = "change racks, or leave it out of the kind that has the rest" if not shared else "change racks"
-        return f"the kinds with racks of their own have {own} of {counted(racks, 'rack')}, {left}: {remedy}"
+        return f"the kinds with racks of their own have {own} of {pluralize(racks, 'rack')}, {left}: {remedy}"
     open_ends = [kind.name for kind in shared if kind.per_rack is None]
     if len(open_ends) > 1:
         return f"{' and '.join(open_ends)} share racks: say per_rack, or racks, of all but one of them"

@@ -81,7 +81,7 @@ def select_client_machines(clients_on: Location | str, cluster: ClusterConfig, a
     A zone alone means its client machines.
     """
     if not isinstance(clients_on, Location):
-        names = [name for name, _ in cluster.inventory.named()]
+        names = [name for name, _ in cluster.inventory.list_servers()]
     elif clients_on.rack is None and clients_on.machine is None:
         names = [name for name in clients_on.select(cluster) if name.startswith(f"{CLIENT_RACK}/")]
     else:
@@ -96,7 +96,7 @@ def _matches(names: Collection[str], patterns: Collection[str]) -> bool:
 def _label_machines(cluster: ClusterConfig) -> dict[str, dict[str, tuple[str, ...]]]:
     """Return for each machine the names that it has under each key of a location."""
     rack_zones = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True))
-    zones = {name: rack_zones[name.partition("/")[0]] for name, _ in cluster.inventory.named()}
+    zones = {name: rack_zones[name.partition("/")[0]] for name, _ in cluster.inventory.list_servers()}
     zones |= {f"{CLIENT_RACK}/m{number}": cluster.client_zone(number) for number in range(cluster.client_config.machines)}
     zone_names = cluster.zone_names
     own_names = cluster.own_names

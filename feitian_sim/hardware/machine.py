@@ -193,26 +193,26 @@ class Machine:
 
     def lose_power(self, cause: str) -> None:
         """The rack has no power: go down until :meth:`restore_power`."""
-        self._unfeed("rack", cause)
+        self._cut_feed("rack", cause)
 
     def lose_feed(self, cause: str) -> None:
         """Cut the machine's own power strip, independently of the rack's power, until :meth:`restore_feed`."""
-        self._unfeed("feed", cause)
+        self._cut_feed("feed", cause)
 
     def restore_feed(self) -> None:
         """Restore the machine's own power strip; the machine has power again if its rack does."""
-        self._feed("feed")
+        self._connect_feed("feed")
 
-    def _unfeed(self, where: str, cause: str) -> None:
+    def _cut_feed(self, where: str, cause: str) -> None:
         self._unfed[where] = None
         self.powered = False
         self._settle(cause)
 
     def restore_power(self) -> None:
         """Restore rack power to the machine, which boots unless it has crashed or its own power strip is off."""
-        self._feed("rack")
+        self._connect_feed("rack")
 
-    def _feed(self, where: str) -> None:
+    def _connect_feed(self, where: str) -> None:
         self._unfed.pop(where, None)
         self.powered = not self._unfed
         self._settle("")

@@ -31,33 +31,33 @@ from feitian_sim.hardware.config import (
 )
 from feitian_sim.hardware.inventory import ListedMachine, ListedMachines, matches
 from feitian_sim.kernel import Ratio, ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.kernel.settings.merge import PRESET, merge
 from feitian_sim.kernel.settings.value_errors import format_value_error
-from feitian_sim.kernel.units import format_size, rounded_size
+from feitian_sim.kernel.units import format_rounded_size, format_size
 
 Cells = Mapping[str, str]
 
 
-def _whole(row: Cells, column: str) -> int:
+def _parse_integer(row: Cells, column: str) -> int:
     try:
         return int(row[column])
     except ValueError:
         raise ValueError(f"column {column}: must be a whole number; found {row[column]!r}") from None
 
 
-def _openb(row: Cells) -> dict[str, str]:
+def _convert_openb_row(row: Cells) -> dict[str, str]:
     return {
         "label": row["sn"],
-        "cores": str(_whole(row, "cpu_milli") // 1000),
+        "cores": str(_parse_integer(row, "cpu_milli") // 1000),
         "memory": f"{row['memory_mib']}MiB",
         "gpus": row["gpu"],
         "gpu": row["model"],
     }
 
 
-def _spot(row: Cells) -> dict[str, str]:
+def _convert_spot_row(row: Cells) -> dict[str, str]:
     return {
         "label": row["node_name"],
         "cores": row["cpu_num"],
@@ -70,8 +70,8 @@ def _spot(row: Cells) -> dict[str, str]:
 #: github.com/alibaba/clusterdata: cluster-trace-gpu-v2023 (openb) and cluster-trace-v2026-spot-gpu.
 PUBLISHED: Mapping[tuple[str, ...], Callable[[Cells], dict[str, str]]] = MappingProxyType(
     {
-        ("sn", "cpu_milli", "memory_mib", "gpu", "model"): _openb,
-        ("gpu_model", "gpu_capacity_num", "cpu_num", "node_name"): _spot,
+        ("sn", "cpu_milli", "memory_mib", "gpu", "model"): _convert_openb_row,
+        ("gpu_model", "gpu_capacity_num", "cpu_num", "node_name"): _convert_spot_row,
     }
 )
 #: Columns that are no key of ``cluster.machine``.
@@ -102,7 +102,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
     found = read_machines(path, cluster.machine, requested.override)
     if requested.take is not None:
         if requested.take > len(found):
-            raise ScenarioError(f"machine_list.take: {path} has {counted(len(found), 'machine')}, not {requested.take}")
+            raise ScenarioError(f"machine_list.take: {path} has {pluralize(len(found), 'machine')}, not {requested.take}")
         found = [found[place * len(found) // requested.take] for place in range(requested.take)]
     has_racks = any(row.rack for row in found)
     if not has_racks and cluster.machines_per_rack > 1:
@@ -111,7 +111,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
     has_racks = has_racks or found[0].is_rack_unknown
     if not has_racks and not cluster.machines_per_rack:
         raise ScenarioError(f"{path} names no racks: add the column rack, or write cluster.machines_per_rack")
-    racks = _by_rack(found, None if has_racks else cluster.machines_per_rack)
+    racks = _group_by_rack(found, None if has_racks else cluster.machines_per_rack)
     rows = [
         replace(row, rack=rack, name=row.name or f"m{position}")
         for rack, members in racks.items()
@@ -121,16 +121,16 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
         raise ScenarioError("\n".join(wrong[:_SHOWN]))
     if cluster.racks not in (0, len(racks)):
         raise ScenarioError(
-            f"{path} names {counted(len(racks), 'rack')}, and cluster.racks is {cluster.racks}: leave cluster.racks out"
+            f"{path} names {pluralize(len(racks), 'rack')}, and cluster.racks is {cluster.racks}: leave cluster.racks out"
             if has_racks
-            else f"{counted(len(found), 'machine')} of {path} fill {counted(len(racks), 'rack')} of "
+            else f"{pluralize(len(found), 'machine')} of {path} fill {pluralize(len(racks), 'rack')} of "
             f"{cluster.machines_per_rack}, and there are "
             f"{cluster.racks}: write racks: {len(racks)}, or machine_list.take for fewer machines"
         )
     largest = max(racks, key=lambda rack: len(racks[rack]))
     if 0 < cluster.machines_per_rack < len(racks[largest]):
         raise ScenarioError(
-            f"rack {largest} of {path} has {counted(len(racks[largest]), 'machine')}, and cluster.machines_per_rack is "
+            f"rack {largest} of {path} has {pluralize(len(racks[largest]), 'machine')}, and cluster.machines_per_rack is "
             f"{cluster.machines_per_rack}: leave cluster.machines_per_rack out"
         )
     cluster.install(ListedMachines(tuple(rows)))
@@ -155,7 +155,7 @@ def _exclude(rows: Sequence[ListedMachine], patterns: Sequence[str]) -> tuple[Li
     return tuple(row for row in rows if row.line not in excluded)
 
 
-def _by_rack(rows: Sequence[ListedMachine], per_rack: int | None) -> dict[str, list[ListedMachine]]:
+def _group_by_rack(rows: Sequence[ListedMachine], per_rack: int | None) -> dict[str, list[ListedMachine]]:
     """Group machines by rack, zone by zone, in the order of first appearance.
 
     With ``per_rack`` the machines of each zone fill racks of that size. Otherwise a machine without a rack gets its own.
@@ -207,12 +207,10 @@ def problem_of_zones(cluster: ClusterConfig) -> str:
     if not names:
         return "there are no zones: write count, or add the column zone to cluster.machine_list"
     if count not in (None, len(names)):
-        return (
-            f"cluster.machine_list names {counted(len(names), 'zone')} ({', '.join(names)}), not {count}: leave count out"
-        )
+        return f"cluster.machine_list names {pluralize(len(names), 'zone')} ({', '.join(names)}), not {count}: leave count out"
     if len(names) > cluster.racks:
         return (
-            f"{counted(len(names), 'zone')} need as many racks, and there are {cluster.racks}: write more "
+            f"{pluralize(len(names), 'zone')} need as many racks, and there are {cluster.racks}: write more "
             f"racks or fewer zones"
         )
     if both := sorted({*names} & {*cluster.rack_names}):
@@ -240,17 +238,17 @@ def read_machines(path: Path, common: MachineConfig, override: Mapping[str, Any]
     disk_lines: dict[str, int] = {}
     found: list[ListedMachine] = []
     wrong: list[str] = []
-    for line, written, row_of in _rows(path):
+    for line, written, row_of in _read_rows(path):
         try:
-            cells = _cells(written)
+            cells = _strip_cells(written)
             row = row_of(cells)
-            name, rack, zone = (_name(row, column) for column in ("name", "rack", "zone"))
-            label, kind, fills = row.pop("label", name), row.pop("kind", ""), _fills(row.pop("fill", ""))
+            name, rack, zone = (_pop_name(row, column) for column in ("name", "rack", "zone"))
+            label, kind, fills = row.pop("label", name), row.pop("kind", ""), _parse_fills(row.pop("fill", ""))
             disk_names = tuple(row.pop("disk_names", "").split())
             reported = tuple((key, cell) for key, cell in row.items() if cell)
             machine = known.get(reported)
             if machine is None:
-                machine = known[reported] = _machine({**defaults, **dict(reported)}, cells)
+                machine = known[reported] = _parse_machine({**defaults, **dict(reported)}, cells)
             if kind and kinds.setdefault(kind, machine) != machine:
                 raise ValueError(f"this machine is not like the others of the kind {kind!r}: name another")
             _check_disk_names(disk_names, machine, disk_lines, line)
@@ -331,7 +329,7 @@ def _override_disk(group: DiskGroup, disk: Any) -> DiskGroup:
     return group.model_copy(update={"disk": MachineConfig.model_validate({"disk": disk}).disk})
 
 
-def _name(row: dict[str, str], column: str) -> str:
+def _pop_name(row: dict[str, str], column: str) -> str:
     """Remove a name from ``row`` and return it. Raises ValueError if it is invalid."""
     name = row.pop(column, "")
     if name and not _NAME.fullmatch(name):
@@ -345,17 +343,17 @@ def _check_disk_names(names: Sequence[str], machine: MachineConfig, lines: dict[
     """Add the names of a machine's disks to ``lines``. Raises ValueError for too many, invalid or repeated ones."""
     if len(names) > machine.disk_count:
         raise ValueError(
-            f"column disk_names: has {len(names)} names, and the machine has {counted(machine.disk_count, 'disk')}: "
+            f"column disk_names: has {len(names)} names, and the machine has {pluralize(machine.disk_count, 'disk')}: "
             "write at most one for each disk"
         )
     for name in names:
-        _name({"disk_names": name}, "disk_names")
+        _pop_name({"disk_names": name}, "disk_names")
         if name in lines:
             raise ValueError(f"column disk_names: a disk of line {lines[name]} is called {name} too: rename one of them")
         lines[name] = line
 
 
-def _fills(cell: str) -> tuple[float, ...]:
+def _parse_fills(cell: str) -> tuple[float, ...]:
     """Read the ratios of a cell, which spaces separate; one may also precede a percent sign."""
     try:
         return tuple(map(_FILL.validate_python, re.sub(r"\s+%", "%", cell).split()))
@@ -369,7 +367,7 @@ def _mean_fill(fills: Sequence[float], machine: MachineConfig) -> float | None:
         return fills[0] if fills else None
     if len(fills) != machine.disk_count:
         raise ValueError(
-            f"column fill: has {len(fills)} ratios, and the machine has {counted(machine.disk_count, 'disk')}: "
+            f"column fill: has {len(fills)} ratios, and the machine has {pluralize(machine.disk_count, 'disk')}: "
             f"write one for each "
             "disk, or one for the machine"
         )
@@ -378,7 +376,7 @@ def _mean_fill(fills: Sequence[float], machine: MachineConfig) -> float | None:
     )
 
 
-def _rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], dict[str, str]]]]:
+def _read_rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], dict[str, str]]]]:
     """Yield (line number, raw row, function that converts the row to the standard column names)."""
     with open_text(path) as text:
         reader = csv.DictReader(text)
@@ -392,7 +390,7 @@ def _rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], d
             yield reader.line_num, row, published or dict
 
 
-def _cells(row: Mapping[Any, str | None]) -> dict[str, str]:
+def _strip_cells(row: Mapping[Any, str | None]) -> dict[str, str]:
     """Return a row's stripped cells by column name. Raises ValueError if it has too few or too many cells."""
     cells = {name: cell.strip() for name, cell in row.items() if name is not None and cell is not None}
     if len(cells) < len(row):
@@ -400,7 +398,7 @@ def _cells(row: Mapping[Any, str | None]) -> dict[str, str]:
     return cells
 
 
-def _machine(reported: dict[str, Any], columns: Container[str]) -> MachineConfig:
+def _parse_machine(reported: dict[str, Any], columns: Container[str]) -> MachineConfig:
     """The machine that a row describes. Raises ValueError with a line for each wrong cell."""
     capacity = reported.pop("disk_capacity", None)
     try:
@@ -423,7 +421,7 @@ def _resize_disks(machine: MachineConfig, sizes: Sequence[str]) -> MachineConfig
         raise ValueError("column disk_capacity: cluster.machine.disks has several kinds of disks: add the column disks")
     if len(sizes) not in (1, machine.disks):
         raise ValueError(
-            f"column disk_capacity: has {len(sizes)} sizes, and the machine has {counted(machine.disks, 'disk')}: "
+            f"column disk_capacity: has {len(sizes)} sizes, and the machine has {pluralize(machine.disks, 'disk')}: "
             "write one for each disk, or one for all"
         )
     model = machine.disk_groups[0].config.model_dump(mode="json")
@@ -455,7 +453,7 @@ def _kind_names(machines: Sequence[MachineConfig], named: Mapping[str, MachineCo
     names = {}
     for machine, stem in zip(machines, plain, strict=True):
         if plain.count(stem) > 1:
-            size = rounded_size(machine.capacity_bytes // max(1, machine.disk_count)).replace(" ", "")
+            size = format_rounded_size(machine.capacity_bytes // max(1, machine.disk_count)).replace(" ", "")
             stem += f"-{machine.disk_count}x{size}" if machine.disk_count else "-diskless"
         choices = (f"{stem}-{number}" if number > 1 else stem for number in count(1))
         names[machine] = next(name for name in choices if taken.setdefault(name, machine) == machine)

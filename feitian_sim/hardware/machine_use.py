@@ -64,15 +64,15 @@ class _Use:
         machine.cpu.book(self)
         machine.on_occupied = self._update_occupied
 
-    def started(self, job: Job) -> None:
+    def on_job_started(self, job: Job) -> None:
         self._add_jobs(1)
         if self.machine.account is not None:
-            self.machine.account.started(job)
+            self.machine.account.on_job_started(job)
 
-    def ended(self, job: Job, *, done: bool) -> None:
+    def on_job_ended(self, job: Job, *, done: bool) -> None:
         self._add_jobs(-1)
         if self.machine.account is not None:
-            self.machine.account.ended(job, done=done)
+            self.machine.account.on_job_ended(job, done=done)
 
     def _add_jobs(self, count: int) -> None:
         self._jobs += count

@@ -63,7 +63,7 @@ class Memory:
 
         return end
 
-    def leaked_bytes(self, daemon: Daemon) -> int:
+    def compute_leaked_bytes(self, daemon: Daemon) -> int:
         """Bytes that the current incarnation of a process has leaked."""
         now_ns = self._machine.sim.now
         return sum(

@@ -44,7 +44,7 @@ def flows_failed(tables: Tables) -> Measured:
     return float(failed) if failed or flow_s(tables) is not None else None
 
 
-def carried_bytes(link_class: str, tables: Tables) -> Measured:
+def sum_carried_bytes(link_class: str, tables: Tables) -> Measured:
     """Return the bytes carried by one link class after warm-up and set-up; a lower bound if work is unfinished."""
     carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
     if carried is None:
@@ -54,22 +54,22 @@ def carried_bytes(link_class: str, tables: Tables) -> Measured:
     unfinished = rows(tables.columns("run.unfinished"), ends_as=_MOVES_DATA)
     finite = ("", *tables.column("run.load_complete", "load").tolist())
     has_more = len(rows(unfinished, load=finite).get("load", ())) > 0
-    return AtLeast(carried) if has_more else tables.bounded(carried, "hardware.traffic")
+    return AtLeast(carried) if has_more else tables.mark_if_unfinished(carried, "hardware.traffic")
 
 
 def cross_zone_bytes(tables: Tables) -> Measured:
     """Return the bytes sent from one zone to another after the warm-up; None without zones."""
     # Each byte crosses two links of the class: out of one zone and into the other.
-    return _scaled(carried_bytes("zone", tables), 0.5) if tables.count("hardware.zone_installed") else None
+    return _scale(sum_carried_bytes("zone", tables), 0.5) if tables.count("hardware.zone_installed") else None
 
 
 def cross_zone_usd(tables: Tables) -> Measured:
     """Return the price of :func:`cross_zone_bytes`, in US dollars."""
     prices = tables.column("hardware.zone_installed", "transfer_gb_usd")
-    return _scaled(cross_zone_bytes(tables), float(prices[0]) / 1e9) if len(prices) else None
+    return _scale(cross_zone_bytes(tables), float(prices[0]) / 1e9) if len(prices) else None
 
 
-def _scaled(value: Measured, factor: float) -> Measured:
+def _scale(value: Measured, factor: float) -> Measured:
     if isinstance(value, AtLeast):
         return AtLeast(value * factor, value.maximum * factor if factor else 0.0)
     return value * factor if isinstance(value, float | int) else None
@@ -221,7 +221,7 @@ METRICS: tuple[Metric, ...] = (
         "Bytes of transfers and messages on links between racks and core, up and down (class rack in hardware.traffic), "
         "after the warm-up and the loading of ODPS's initial tables: a byte from rack to rack counts twice. A lower "
         "bound while a repair, a move or a finite load is unfinished.",
-        partial(carried_bytes, "rack"),
+        partial(sum_carried_bytes, "rack"),
         label="uplink traffic, up plus down",
         unknown_with=(RACK_UNKNOWN,),
         category="total",
@@ -253,7 +253,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.disk_read_bytes",
         "B",
         "Bytes read from disks, by requests of any size (class disk-read in hardware.traffic) after the warm-up.",
-        partial(carried_bytes, "disk-read"),
+        partial(sum_carried_bytes, "disk-read"),
         label="data read from disks",
         category="total",
     ),
@@ -261,7 +261,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.disk_write_bytes",
         "B",
         "Bytes written to disks, by requests of any size (class disk-write in hardware.traffic) after the warm-up.",
-        partial(carried_bytes, "disk-write"),
+        partial(sum_carried_bytes, "disk-write"),
         label="data written to disks",
         category="total",
     ),

@@ -27,7 +27,7 @@ def spread_over_racks(
     for rack, zone in zip(racks, zones or [0] * len(racks), strict=True):
         turns = range(min(count, len(rack)))
         by_zone.setdefault(zone, []).append([rack[(place + turn) % len(rack)] for turn in turns])
-    return tuple(_in_turn([_in_turn(inside) for inside in by_zone.values()])[:count])
+    return tuple(_interleave([_interleave(inside) for inside in by_zone.values()])[:count])
 
 
 def place_leader_first(
@@ -52,7 +52,7 @@ def place_leader_first(
     return (leader, *(server for server in servers if server != replaced))
 
 
-def _in_turn(groups: Sequence[Sequence[T]]) -> list[T]:
+def _interleave(groups: Sequence[Sequence[T]]) -> list[T]:
     """The first item of each group, then the second of each that has one, and so on."""
     return [group[turn] for turn in range(max(map(len, groups), default=0)) for group in groups if turn < len(group)]
 

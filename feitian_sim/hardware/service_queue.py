@@ -53,11 +53,11 @@ _NEVER_WAITED: deque[Job] = deque(maxlen=0)
 class QueueAccount(Protocol):
     """Usage counters of a queue, notified when a job enters or leaves service."""
 
-    def started(self, job: Job) -> None:
+    def on_job_started(self, job: Job) -> None:
         """Record that a job has entered service."""
         ...
 
-    def ended(self, job: Job, *, done: bool) -> None:
+    def on_job_ended(self, job: Job, *, done: bool) -> None:
         """Record that a job has left service; ``done`` is false if it was dropped before completion."""
         ...
 
@@ -116,7 +116,7 @@ class ServiceQueue:
             self._start(job)
         else:
             job.since_ns = self._sim.now
-            job.callback = self._sim.queued(callback)
+            job.callback = self._sim.mark_queued(callback)
             if self._waiting is _NEVER_WAITED:
                 self._waiting = deque()
             self._waiting.append(job)
@@ -167,7 +167,7 @@ class ServiceQueue:
         for job in self._served:
             job.end_ns = inf
             if self.account is not None:
-                self.account.ended(job, done=False)
+                self.account.on_job_ended(job, done=False)
         if self.power is not None:
             self.power.load(-ONE * len(self._served))
         self._served.clear()
@@ -181,7 +181,7 @@ class ServiceQueue:
         if self.power is not None:
             self.power.load(ONE)
         if self.account is not None:
-            self.account.started(job)
+            self.account.on_job_started(job)
         service_ns = job.service
         if service_ns.__class__ is not int:
             service_ns = job.service()  # type: ignore[operator]
@@ -209,7 +209,7 @@ class ServiceQueue:
         if self.power is not None:
             self.power.load(-ONE)
         if self.account is not None:
-            self.account.ended(job, done=True)
+            self.account.on_job_ended(job, done=True)
         if self._waiting:
             self._fill()
         owner = job.owner
@@ -232,5 +232,5 @@ class ServiceQueue:
             if self.power is not None:
                 self.power.load(-ONE)
             if self.account is not None:
-                self.account.ended(job, done=False)
+                self.account.on_job_ended(job, done=False)
         self._fill()

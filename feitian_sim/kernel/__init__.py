@@ -36,7 +36,7 @@ from feitian_sim.kernel.settings.types import (
     policy_from,
     written,
 )
-from feitian_sim.kernel.simulation import LATE, Simulation, less_collection, no_collection
+from feitian_sim.kernel.simulation import LATE, Simulation, disable_gc, reduce_gc
 from feitian_sim.kernel.timer import Timer
 from feitian_sim.kernel.tracing.event_trace import EventRecorder
 from feitian_sim.kernel.units import (
@@ -94,12 +94,12 @@ __all__ = [
     "StrictModel",
     "Timer",
     "Unfinished",
+    "disable_gc",
     "fact",
-    "less_collection",
-    "no_collection",
     "noop",
     "policy_from",
     "record",
+    "reduce_gc",
     "silent_since_s",
     "written",
 ]

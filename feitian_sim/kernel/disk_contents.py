@@ -36,6 +36,6 @@ class DiskContents(Protocol):
         """
         ...
 
-    def lost(self) -> int:
+    def discard_all(self) -> int:
         """Discard all data after the disk failed permanently or was wiped; return the number of items lost."""
         ...

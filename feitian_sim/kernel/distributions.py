@@ -44,7 +44,7 @@ class Distribution(StrictModel, OneValue):
         """Apply :meth:`quantile` to each element, with bit-identical results."""
         raise TypeError(f"{type(self).__name__} has no quantiles")
 
-    def expected(self) -> float:
+    def compute_mean(self) -> float:
         """The expected value; ``inf`` where there is none."""
         raise TypeError(f"{type(self).__name__} has no expected value")
 
@@ -79,8 +79,8 @@ class Constant(Distribution, Generic[Q]):
         """See :meth:`Distribution.quantiles`."""
         return np.full(uniforms.shape, float(self.value))
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         return float(self.value)
 
 
@@ -92,7 +92,7 @@ class Uniform(Distribution, Generic[Q]):
     high: Q = Field(description="Largest value.")
 
     @model_validator(mode="after")
-    def _ordered(self) -> Uniform[Q]:
+    def _check_order(self) -> Uniform[Q]:
         if self.low > self.high:
             raise ValueError("low must not be above high")
         return self
@@ -107,8 +107,8 @@ class Uniform(Distribution, Generic[Q]):
         low = float(self.low)
         return low + uniforms * (float(self.high) - low)
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         return (float(self.low) + float(self.high)) / 2
 
 
@@ -126,8 +126,8 @@ class Exponential(Distribution, Generic[Q]):
         """See :meth:`Distribution.quantiles`."""
         return -float(self.mean) * portable_math.logs(1.0 - uniforms)
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         return float(self.mean)
 
 
@@ -142,8 +142,8 @@ class Weibull(Distribution, Generic[Q]):
         """See :meth:`Distribution.quantiles`."""
         return float(self.scale) * portable_math.powers(-portable_math.logs(1.0 - uniforms), 1.0 / self.shape)
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         from math import gamma
 
         return float(self.scale) * gamma(1.0 + 1.0 / self.shape)
@@ -160,8 +160,8 @@ class LogNormal(Distribution, Generic[Q]):
         """See :meth:`Distribution.quantiles`."""
         return float(self.median) * portable_math.exps(self.sigma * portable_math.normal_quantiles(uniforms))
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         return float(self.median) * portable_math.exp(self.sigma * self.sigma / 2)
 
 
@@ -178,8 +178,8 @@ class Pareto(Distribution, Generic[Q]):
         values: FloatArray = float(self.minimum) * portable_math.powers(1.0 - uniforms, -1.0 / self.shape)
         return values if self.maximum is None else np.minimum(values, float(self.maximum))
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`; with a ``maximum``, the mean of the capped distribution."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`; with a ``maximum``, the mean of the capped distribution."""
         low, shape = float(self.minimum), self.shape
         if self.maximum is None:
             return low * shape / (shape - 1) if shape > 1 else float("inf")
@@ -198,7 +198,7 @@ class Empirical(Distribution, Generic[Q]):
     weights: tuple[float, ...] = Field(default=(), description="Weight of each value; equal when left out.")
 
     @model_validator(mode="after")
-    def _matched(self) -> Empirical[Q]:
+    def _check_lengths(self) -> Empirical[Q]:
         if self.weights and len(self.weights) != len(self.values):
             raise ValueError(f"{len(self.values)} values need as many weights, not {len(self.weights)}")
         if any(weight < 0 for weight in self.weights) or (self.weights and not any(self.weights)):
@@ -214,8 +214,8 @@ class Empirical(Distribution, Generic[Q]):
         chosen: FloatArray = values[np.minimum(index, len(weights) - 1)]
         return chosen
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         weights = self.weights or (1.0,) * len(self.values)
         total = plain_sum(float(v) * w for v, w in zip(self.values, weights, strict=True))
         return total / plain_sum(weights)
@@ -229,7 +229,7 @@ class Histogram(Distribution, Generic[Q]):
     weights: tuple[Annotated[float, Field(gt=0)], ...] = Field(description="Weight of each interval.")
 
     @model_validator(mode="after")
-    def _matched(self) -> Histogram[Q]:
+    def _check_lengths(self) -> Histogram[Q]:
         if len(self.weights) != len(self.edges) - 1:
             raise ValueError(f"{len(self.edges)} edges need {len(self.edges) - 1} weights, not {len(self.weights)}")
         if any(low > high for low, high in pairwise(self.edges)):
@@ -244,8 +244,8 @@ class Histogram(Distribution, Generic[Q]):
         values: FloatArray = edges[part] + (reached - sums[part]) / np.diff(sums)[part] * np.diff(edges)[part]
         return values
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         middles = ((float(low) + float(high)) / 2 for low, high in pairwise(self.edges))
         total = plain_sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True))
         return total / plain_sum(self.weights)
@@ -261,7 +261,7 @@ class Bathtub(Distribution):
     )
 
     @model_validator(mode="after")
-    def _matched(self) -> Bathtub:
+    def _check_lengths(self) -> Bathtub:
         if len(self.rates) != len(self.ages) + 1:
             raise ValueError(f"{len(self.ages)} ages need {len(self.ages) + 1} rates, not {len(self.rates)}")
         if any(young >= old for young, old in pairwise((0, *self.ages))):
@@ -289,8 +289,8 @@ class Bathtub(Distribution):
         values: FloatArray = starts[period] + (reached - hazards[period]) / rates[period]
         return values
 
-    def expected(self) -> float:
-        """See :meth:`Distribution.expected`."""
+    def compute_mean(self) -> float:
+        """See :meth:`Distribution.compute_mean`."""
         _, rates, hazards = map(np.array, self._periods)
         surviving = np.append(portable_math.exps(-hazards), 0.0)
         return float(plain_sum((-np.diff(surviving) / rates).tolist()))
@@ -300,18 +300,18 @@ def _as_constant(value: Any) -> Any:
     return value if isinstance(value, (dict, Distribution)) else {"kind": "constant", "value": value}
 
 
-def _shortest(value: Distribution) -> Any:
+def _dump_short_form(value: Distribution) -> Any:
     dumped = value.model_dump(mode="json", exclude_none=True)
     return dumped["value"] if isinstance(value, Constant) else dumped
 
 
-def _tag(value: Any) -> str | None:
+def _get_kind(value: Any) -> str | None:
     kind = value.get("kind") if isinstance(value, dict) else getattr(value, "kind", "constant")
     return None if kind is None else str(kind)
 
 
 _SHORTHAND = BeforeValidator(_as_constant)
-_PLAIN = PlainSerializer(_shortest)
+_PLAIN = PlainSerializer(_dump_short_form)
 
 #: Bytes: ``64MiB`` for a constant, or ``{kind: lognormal, median: 64MiB, sigma: 1}``.
 SizeDistribution = Annotated[
@@ -323,7 +323,7 @@ SizeDistribution = Annotated[
     | Annotated[Pareto[Size], Tag("pareto")]
     | Annotated[Empirical[Size], Tag("empirical")]
     | Annotated[Histogram[Size], Tag("histogram")],
-    Discriminator(_tag),
+    Discriminator(_get_kind),
     _SHORTHAND,
     _PLAIN,
 ]
@@ -338,13 +338,13 @@ DurationDistribution = Annotated[
     | Annotated[Empirical[Duration], Tag("empirical")]
     | Annotated[Histogram[Duration], Tag("histogram")]
     | Annotated[Bathtub, Tag("bathtub")],
-    Discriminator(_tag),
+    Discriminator(_get_kind),
     _SHORTHAND,
     _PLAIN,
 ]
 
 
-def _advances_time(interval: Distribution) -> Distribution:
+def _check_advances_time(interval: Distribution) -> Distribution:
     try:
         longest_ns = interval.quantile(_NEARLY_ALL)
     except OverflowError:
@@ -355,4 +355,4 @@ def _advances_time(interval: Distribution) -> Distribution:
 
 
 #: A :data:`DurationDistribution` of the time between repetitions. Single draws may be 0 ns, but not nearly all.
-IntervalDistribution = Annotated[DurationDistribution, AfterValidator(_advances_time)]
+IntervalDistribution = Annotated[DurationDistribution, AfterValidator(_check_advances_time)]

@@ -93,7 +93,7 @@ class EventQueue:
 
     def list_live(self) -> list[Entry]:
         """Return the entries that are not cancelled, in no particular order."""
-        return [entry for entries in (self.ready, *self.buckets.values()) for entry in _live(entries)]
+        return [entry for entries in (self.ready, *self.buckets.values()) for entry in _drop_cancelled(entries)]
 
     def push(self, entry: Entry) -> None:
         """Add an entry."""
@@ -133,7 +133,7 @@ class EventQueue:
             self._seen += len(bucket)
             if self._sift:
                 whole = len(bucket)
-                bucket = _live(bucket)
+                bucket = _drop_cancelled(bucket)
                 self._sift = whole - len(bucket) > (whole >> _FEW_STALE)
             # The newest first, so that of equal keys the oldest is the last and comes out first.
             bucket.reverse()
@@ -201,9 +201,9 @@ class EventQueue:
 
     def _compact(self) -> None:
         """Remove the cancelled entries; called when the queue has doubled in size since the last compaction."""
-        self.ready[:] = _live(self.ready)
+        self.ready[:] = _drop_cancelled(self.ready)
         for number, bucket in list(self.buckets.items()):
-            bucket[:] = _live(bucket)
+            bucket[:] = _drop_cancelled(bucket)
             if not bucket:
                 del self.buckets[number]
         self._reorder()
@@ -235,5 +235,5 @@ class EventQueue:
         heapify(self._order)
 
 
-def _live(entries: list[Entry]) -> list[Entry]:
+def _drop_cancelled(entries: list[Entry]) -> list[Entry]:
     return [entry for entry in entries if entry[1].__class__ is not Timer or entry[1].active]

@@ -59,13 +59,13 @@ def fact(
         built.is_root = is_root
         built.field_names = names
         built.values = staticmethod(values_reader(names))
-        built.line = staticmethod(_writer(kind, names))
+        built.line = staticmethod(_build_formatter(kind, names))
         return built
 
     return declare
 
 
-def _writer(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:
+def _build_formatter(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:
     """Build the function that formats a fact as one line: its kind, then the values of its fields."""
     # repr keeps every bit of a float and distinguishes "1" from 1.
     shown = _SEPARATOR.join(f"{{item.{name}!r}}" for name in names)

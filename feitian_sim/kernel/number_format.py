@@ -56,14 +56,14 @@ def format_in_scale(value: float | None, factor: float, unit: str) -> str:
     if isinstance(value, AtLeast):
         return f"{'>' if value else '≥'} {format_in_scale(float(value), factor, unit)}"
     if unit == "ratio":
-        return f"{_percentage(value)} %"
+        return f"{_format_percentage(value)} %"
     if unit == PROBABILITY:
         return format_probability(value)
     if unit == DOLLARS:
-        return f"${_digits(value)}"
+        return f"${_format_digits(value)}"
     if unit.startswith("1/"):
-        return _digits(value) + unit[1:]
-    text = _digits(value / factor)
+        return _format_digits(value) + unit[1:]
+    text = _format_digits(value / factor)
     return "1 year" if (text, unit) == ("1", "years") else f"{text} {unit}".rstrip()
 
 
@@ -80,7 +80,7 @@ def format_probability(probability: float) -> str:
     if count >= 1000 * _LARGE_NUMBERS[0][0]:
         return f"1 in {count:.2g}".replace("e+", "e")
     factor, name = next((scale for scale in _LARGE_NUMBERS if count >= scale[0]), (1.0, ""))
-    return f"1 in {_digits(count / factor)} {name}".rstrip()
+    return f"1 in {_format_digits(count / factor)} {name}".rstrip()
 
 
 def format_seconds(seconds: float | None) -> str:
@@ -139,21 +139,21 @@ def _scale(value: float, unit: str) -> tuple[float, str]:
     return next((scale for scale in scales if abs(value) >= 0.9995 * scale[0]), scales[-1])
 
 
-def _digits(value: float) -> str:
+def _format_digits(value: float) -> str:
     if 10 ** (_DIGITS - 1) <= abs(value) < _MAX_WRITTEN_OUT:
         return f"{value:,.0f}"
     return f"{value:.{_DIGITS}g}" if value else "0"
 
 
-def _percentage(share: float) -> str:
+def _format_percentage(share: float) -> str:
     """Format a share as a percentage, adding digits near 100 % so that 99.995 % is not shown as 100 %."""
     remainder = 1 - share
     if not 1e-12 < remainder < 0.01:
-        return _digits(100 * share)
+        return _format_digits(100 * share)
     decimals = 1 - math.floor(math.log10(100 * remainder))
     return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".")
 
 
-def counted(count: int, noun: str) -> str:
+def pluralize(count: int, noun: str) -> str:
     """A count with its noun, such as ``3 replicas`` or ``1 rack``."""
     return f"{count:,} {noun}{'' if count == 1 else 's'}"

@@ -166,7 +166,7 @@ class Owner:
         """Run a SimPy process that dies with the owner; if the owner is dead, returns None and runs nothing."""
         if not self.alive:
             return None
-        process = simpy.Process(self._sim, self._guarded(generator))
+        process = simpy.Process(self._sim, self._drive(generator))
         if len(self._processes) >= self._max_processes:
             self._processes = [other for other in self._processes if other.is_alive]
             self._max_processes = 2 * len(self._processes) + _ENDED_PROCESSES
@@ -209,7 +209,7 @@ class Owner:
         finally:
             sim.suppress_scheduling(was_suppressed)
 
-    def _guarded(self, generator: ProcessGenerator) -> ProcessGenerator:
+    def _drive(self, generator: ProcessGenerator) -> ProcessGenerator:
         """Drive ``generator``, record the resources that it requests, and end it if its owner died while it ran."""
         try:
             event = next(generator)
@@ -227,11 +227,11 @@ class Owner:
                     raise
                 except BaseException as error:
                     if self.deferred is not None:
-                        yield from self._awake()
+                        yield from self._wait_until_resumed()
                     event = generator.throw(error)
                 else:
                     if self.deferred is not None:
-                        yield from self._awake()
+                        yield from self._wait_until_resumed()
                     event = generator.send(value)
         except StopIteration as stop:
             return stop.value
@@ -239,7 +239,7 @@ class Owner:
             _close(generator)
             raise
 
-    def _awake(self) -> ProcessGenerator:
+    def _wait_until_resumed(self) -> ProcessGenerator:
         """Wait while the process is paused."""
         while self.deferred is not None:
             if self._resumed is None:
@@ -257,7 +257,7 @@ class Owner:
         parts = event._events if isinstance(event, Condition) else (event,)
         for part in parts:
             if isinstance(part, (Put, Get)):
-                self._claims = [claim for claim in self._claims if _held(claim)]
+                self._claims = [claim for claim in self._claims if _is_outstanding(claim)]
                 self._claims.append(part)
 
 
@@ -267,7 +267,7 @@ def _needs_inspection(kind: type) -> bool:
     return issubclass(kind, (Condition, Put, Get)) or not issubclass(kind, Event)
 
 
-def _held(claim: Event) -> bool:
+def _is_outstanding(claim: Event) -> bool:
     if not claim.triggered:
         return True
     return isinstance(claim, Request) and claim in claim.resource.users

@@ -25,7 +25,7 @@ def record(cls: type[C]) -> type[C]:
     assert not hasattr(built, "__post_init__"), f"{cls.__name__} is made in one step"
     for field in fields(built):
         assert field.default_factory is MISSING, f"{cls.__name__}.{field.name} has a default factory"
-    for name, method in _methods(built).items():
+    for name, method in _build_methods(built).items():
         if name not in vars(built):
             setattr(built, name, method)
     made: type[C] = built
@@ -42,14 +42,14 @@ def values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
     return attrgetter(*names)
 
 
-def _methods(built: Any) -> dict[str, Any]:
+def _build_methods(built: Any) -> dict[str, Any]:
     """The methods of a frozen data class, by name."""
     own = fields(built)
     values = values_reader([field.name for field in own])
     compared = values_reader([field.name for field in own if field.compare])
 
     def first(cls: type, /, *given: Any, **named: Any) -> Any:
-        built.__new__ = _maker(built)
+        built.__new__ = _build_constructor(built)
         return built.__new__(cls, *given, **named)
 
     def equal(self: Any, other: Any) -> Any:
@@ -60,13 +60,13 @@ def _methods(built: Any) -> dict[str, Any]:
         "__eq__": equal,
         "__hash__": lambda self: hash(compared(self)),
         "__reduce__": lambda self: (built, values(self)),
-        "__repr__": _text,
+        "__repr__": _format_record,
         "__setattr__": _reject,
         "__delattr__": _reject,
     }
 
 
-def _maker(built: Any) -> Any:
+def _build_constructor(built: Any) -> Any:
     """Generate a ``__new__`` that takes the fields as parameters, like a data class's ``__init__``."""
     mutable = type(built.__name__, built.__bases__, {"__slots__": built.__slots__})
     names: dict[str, Any] = {"_mutable": mutable, "_new": object.__new__}
@@ -82,7 +82,7 @@ def _maker(built: Any) -> Any:
     return names["__new__"]
 
 
-def _text(self: Any) -> str:
+def _format_record(self: Any) -> str:
     shown = ", ".join(f"{field.name}={getattr(self, field.name)!r}" for field in fields(self) if field.repr)
     return f"{type(self).__qualname__}({shown})"
 

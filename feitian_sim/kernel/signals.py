@@ -12,7 +12,7 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
 @contextmanager
-def deferred() -> Iterator[Callable[[], None]]:
+def defer_signals() -> Iterator[Callable[[], None]]:
     """Delay SIGINT and SIGTERM until the end of the block, or until it calls the function that is yielded."""
     if threading.current_thread() is not threading.main_thread():
         yield lambda: None

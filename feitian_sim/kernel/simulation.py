@@ -143,7 +143,7 @@ class Simulation(simpy.Environment):
         self.recorder = recorder
         if recorder is not None:
             recorder.attach(self)
-        self._note = self._noting()
+        self._note = self._build_event_hook()
 
     @property
     def _now(self) -> int:
@@ -172,14 +172,14 @@ class Simulation(simpy.Environment):
         Raises ValueError for a negative delay and TypeError for one that is not an integer.
         """
         if type(delay_ns) is not int:
-            delay_ns = _integer_ns(delay_ns)
+            delay_ns = _to_integer_ns(delay_ns)
         # key_at() and push() inline: this is the busiest place of the kernel, and function calls would dominate its
         # cost.
         events = self._events
         key = self._base - (delay_ns << 3)
         if key >= events.horizon:
             if delay_ns < 0:
-                raise _negative(delay_ns)
+                raise _build_negative_delay_error(delay_ns)
             if self._is_plain:
                 events.late += 1
                 ready = events.ready
@@ -195,7 +195,7 @@ class Simulation(simpy.Environment):
     def call_with_priority(self, priority: int, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
         """As :meth:`call_later`, but ``priority`` orders simultaneous events (0 to 6; lower first; usually 1)."""
         if delay_ns < 0:
-            raise _negative(delay_ns)
+            raise _build_negative_delay_error(delay_ns)
         # As a timer, because an entry with arguments always has normal priority.
         self.schedule(Timer(callback, args, None), EventPriority(priority), delay_ns)
 
@@ -207,12 +207,12 @@ class Simulation(simpy.Environment):
         """As :meth:`call_later`, but the returned timer can be cancelled, and is cancelled when the owner dies."""
         timer = Timer(callback, args, owner)
         if type(delay_ns) is not int:
-            delay_ns = _integer_ns(delay_ns)
+            delay_ns = _to_integer_ns(delay_ns)
         events = self._events
         key = self._base - (delay_ns << 3)
         if key >= events.horizon:
             if delay_ns < 0:
-                raise _negative(delay_ns)
+                raise _build_negative_delay_error(delay_ns)
             if self._is_suppressed:
                 # A timer that will never fire must not appear active.
                 timer.cancel()
@@ -225,7 +225,7 @@ class Simulation(simpy.Environment):
             events.open((key, timer, None))
         return timer
 
-    def injected_delay_ns(self, point: str, machine: str, due_ns: int) -> int:
+    def get_injected_delay_ns(self, point: str, machine: str, due_ns: int) -> int:
         """How much later than ``due_ns`` a sync, reply or timer of this machine ends, by :attr:`delays`."""
         delay = self.delays.get((point, machine))
         return delay(due_ns) if delay else 0
@@ -246,7 +246,7 @@ class Simulation(simpy.Environment):
     def schedule(self, event: Event | Timer, priority: EventPriority = NORMAL, delay: float = 0) -> None:
         """Queue a SimPy event or a timer. Delays are integer nanoseconds; raises TypeError for a fraction."""
         if type(delay) is not int:
-            delay = _integer_ns(delay)
+            delay = _to_integer_ns(delay)
         events = self._events
         key = self._base + NORMAL - priority - (delay << 3)
         if key >= events.horizon:
@@ -275,7 +275,7 @@ class Simulation(simpy.Environment):
         event._delay = delay
         event._ok = True
         if type(delay) is not int:
-            delay = _integer_ns(delay)
+            delay = _to_integer_ns(delay)
         events = self._events
         key = self._base - (delay << 3)
         if key >= events.horizon:
@@ -318,12 +318,12 @@ class Simulation(simpy.Environment):
         """
         if until is not None:
             if not isinstance(until, Event):
-                until = self._end_at(_integer_ns(until))
+                until = self._schedule_end(_to_integer_ns(until))
             elif until.callbacks is None:
                 return until.value
             until.callbacks.append(StopSimulation.callback)
         try:
-            with less_collection(), self.activate():
+            with reduce_gc(), self.activate():
                 self._process(-1)
         except StopSimulation as stop:
             return stop.args[0]
@@ -331,7 +331,7 @@ class Simulation(simpy.Environment):
             raise RuntimeError(f"no event is left, and {until} was not triggered")
         return None
 
-    def _end_at(self, time_ns: int) -> Event:
+    def _schedule_end(self, time_ns: int) -> Event:
         if time_ns <= self.now:
             raise ValueError(f"until ({time_ns}) must be later than the present instant ({self.now})")
         end = Event(self)
@@ -453,7 +453,7 @@ class Simulation(simpy.Environment):
 
     def random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
         """Return 16 random bytes determined by name, entity and purpose, for keys and challenges."""
-        return _secret(*self._secrets_of, name, entity, purpose)
+        return _derive_secret(*self._secrets_of, name, entity, purpose)
 
     def owner(self, name: str) -> Owner:
         """Create an owner, a simulated process whose timers and SimPy processes end when it is killed."""
@@ -474,7 +474,7 @@ class Simulation(simpy.Environment):
         """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""
         return callback
 
-    def queued(self, callback: C) -> C:
+    def mark_queued(self, callback: C) -> C:
         """Wrap the callback so that causal tracing records it as queued behind other work from now on."""
         return callback
 
@@ -498,7 +498,7 @@ class Simulation(simpy.Environment):
         """Hex digest over every event in order; empty when the simulation was made without ``event_hash``."""
         return "" if self._event_hash is None else self._event_hash.digest()
 
-    def _noting(self) -> Note | None:
+    def _build_event_hook(self) -> Note | None:
         """Return the hook that passes each event to the hash and the recorder; None if neither is enabled."""
         notes = [observer.note for observer in (self._event_hash, self.recorder) if observer is not None]
         if len(notes) < 2:
@@ -512,12 +512,12 @@ class Simulation(simpy.Environment):
 
 
 @lru_cache(1 << 14)
-def _secret(seed: int, run: int, name: str, entity: str, purpose: str) -> bytes:
+def _derive_secret(seed: int, run: int, name: str, entity: str, purpose: str) -> bytes:
     return stream_key(seed, run, name, entity, purpose).to_bytes(16, "big")
 
 
 @contextmanager
-def less_collection() -> Iterator[None]:
+def reduce_gc() -> Iterator[None]:
     """Let Python's cyclic garbage collector run less often: hardly any object of a run is part of a cycle."""
     thresholds = gc.get_threshold()
     gc.set_threshold(*_GC_THRESHOLDS)
@@ -528,7 +528,7 @@ def less_collection() -> Iterator[None]:
 
 
 @contextmanager
-def no_collection() -> Iterator[None]:
+def disable_gc() -> Iterator[None]:
     """Disable Python's cyclic garbage collector while a platform is built, which creates no garbage."""
     was_enabled = gc.isenabled()
     gc.disable()
@@ -555,11 +555,11 @@ def _raise_unhandled(event: Event) -> None:
     raise again
 
 
-def _negative(delay_ns: int) -> ValueError:
+def _build_negative_delay_error(delay_ns: int) -> ValueError:
     return ValueError(f"delay_ns must not be negative: {delay_ns}")
 
 
-def _integer_ns(value: Any) -> int:
+def _to_integer_ns(value: Any) -> int:
     whole = int(value)
     if whole != value:
         raise TypeError(

@@ -51,7 +51,7 @@ class CachedQueries:
         """Return the Arrow table that ``run`` returns."""
         if sum(table.nbytes for table in tables.values()) > _CACHED_BYTES:
             return self._run(sql, tables)
-        key = (sql, *((name, _serialized(table)) for name, table in tables.items()))
+        key = (sql, *((name, _serialize(table)) for name, table in tables.items()))
         rows = self._results.pop(key, None)
         if rows is None:
             rows = self._run(sql, tables)
@@ -62,7 +62,7 @@ class CachedQueries:
         return rows
 
 
-def _serialized(table: Any) -> bytes:
+def _serialize(table: Any) -> bytes:
     import pyarrow as pa
 
     sink = pa.BufferOutputStream()

@@ -86,17 +86,17 @@ def parse_duration(text: str) -> int:
         position = part.end()
     if not stripped:
         raise ValueError("a time cannot be empty: write, for example, 30s or 1h30m")
-    return _whole(total, text, "nanoseconds")
+    return _require_whole(total, text, "nanoseconds")
 
 
 def parse_size(text: str) -> int:
     """Parse a size such as ``"64MiB"`` into bytes. Raises ValueError with a suggested fix."""
-    return _whole(_quantity(text, "size", SIZE_UNITS, "MiB"), text, "bytes")
+    return _require_whole(_parse_quantity(text, "size", SIZE_UNITS, "MiB"), text, "bytes")
 
 
 def parse_bandwidth(text: str) -> int:
     """Parse ``"10Gbit/s"`` or ``"6.25MiB/s"`` into bits per second. Raises ValueError with a suggested fix."""
-    return _whole(_quantity(text, "bandwidth", BANDWIDTH_UNITS, "MB/s"), text, "bits per second")
+    return _require_whole(_parse_quantity(text, "bandwidth", BANDWIDTH_UNITS, "MB/s"), text, "bits per second")
 
 
 def parse_frequency(text: str) -> float:
@@ -131,7 +131,7 @@ def parse_value(text: str, unit: str, name: str) -> float:
 
     Raises ValueError with a suggested fix.
     """
-    reader = _READERS.get(unit, _bare)
+    reader = _READERS.get(unit, _parse_bare_number)
     try:
         return reader(text)
     except ValueError as error:
@@ -176,7 +176,7 @@ def format_size(value_bytes: int) -> str:
     return f"{value_bytes}B"
 
 
-def rounded_size(value_bytes: int) -> str:
+def format_rounded_size(value_bytes: int) -> str:
     """Format a size for display: exactly if four digits suffice, else rounded to four in a decimal unit."""
     exact = format_size(value_bytes)
     if len(exact.rstrip("iBkKMGTP")) <= 4:
@@ -203,7 +203,7 @@ def bytes_per_s(rate_bps: int) -> float:
     return rate_bps / 8
 
 
-def _quantity(text: str, what: str, units: dict[str, int], example: str) -> Decimal:
+def _parse_quantity(text: str, what: str, units: dict[str, int], example: str) -> Decimal:
     match = _QUANTITY.match(text)
     if match is None or match["unit"] not in units:
         raise ValueError(_unit_remedy(text, what, text.strip(), units, example))
@@ -216,7 +216,7 @@ def _quantity(text: str, what: str, units: dict[str, int], example: str) -> Deci
     return number * units[match["unit"]]
 
 
-def _whole(value: Decimal, text: str, unit: str) -> int:
+def _require_whole(value: Decimal, text: str, unit: str) -> int:
     whole = int(value.to_integral_value())
     if value != whole and abs(value - whole) / max(abs(value), Decimal(1)) > Decimal("1e-6"):
         raise ValueError(f"{text!r} is not a whole number of {unit}")
@@ -274,7 +274,7 @@ _KINDS: Mapping[str, Callable[[str], float]] = {
 }
 
 
-def _bare(text: str) -> float:
+def _parse_bare_number(text: str) -> float:
     try:
         return float(text)
     except ValueError:

@@ -324,7 +324,7 @@ class IncomingCall:
         This matches a socket timeout, which counts from the last byte received. A read from a busy but live server
         therefore continues instead of timing out and starting over.
         """
-        self.request.caller.streamed(self.request.number, flow)
+        self.request.caller.on_stream_started(self.request.number, flow)
 
     def depend_on(self, *calls: PendingCall) -> None:
         """Keep the call from timing out while the data of one of ``calls`` streams, as progress reports would."""

@@ -43,11 +43,11 @@ class CallTracingEndpoint(Endpoint):
         self.sim.emit(CallAnswered(request.number, "" if error is None else error.kind))
         super()._respond(request, message, error)
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         if number in self.calls and self.owner.deferred is None:
             self.sim.emit(CallEnded(number, "" if error is None else error.kind))
-        super().returned(number, message, error)
+        super().on_result(number, message, error)
 
     def forget(self, pending: PendingCall) -> None:
         """See :class:`Endpoint`."""

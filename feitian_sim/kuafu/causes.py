@@ -52,11 +52,11 @@ class CausalEndpoint(Endpoint):
         self._causes.calls.answered[request.number] = self.sim.cause
         super()._respond(request, message, error)
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         pending = self.calls.get(number)
         if pending is None or self.owner.deferred is not None:
-            super().returned(number, message, error)
+            super().on_result(number, message, error)
             return
         sim = self.sim
         before = sim.cause
@@ -64,16 +64,16 @@ class CausalEndpoint(Endpoint):
         if error is not None and error.kind in ("deadline", "refused") and not self._blame(pending):
             sim.cause = self._causes.add(sim.now, -number, _no_answer(pending), before)
         self._causes.calls.ended[number] = sim.cause
-        super().returned(number, message, error)
+        super().on_result(number, message, error)
         sim.cause = before
 
-    def ended(self, number: int, error: CallError) -> None:
+    def fail_call(self, number: int, error: CallError) -> None:
         """See :class:`Endpoint`."""
         before = self.sim.cause
         pending = self.calls.get(number)
         if pending is not None and error.kind != "refused":
             self._blame(pending)
-        super().ended(number, error)
+        super().fail_call(number, error)
         self.sim.cause = before
 
     def explain_open_calls(self) -> None:
@@ -116,11 +116,11 @@ class CausalConnectionEnd(ConnectionEnd):
 
     __slots__ = ()
 
-    def lost(self, envelope: Envelope) -> None:
+    def on_lost(self, envelope: Envelope) -> None:
         """See :class:`ConnectionEnd`."""
         before = self._sim.cause
         blame_path(self._kuafu, self.machine, self.peer)
-        super().lost(envelope)
+        super().on_lost(envelope)
         self._sim.cause = before
 
 

@@ -53,13 +53,13 @@ class CallFuture:
 
     def arrived(self, reply: object) -> None:
         """Complete the future with the reply and wake all waiters."""
-        self._ended(reply, None)
+        self._complete(reply, None)
 
     def failed(self, error: CallError) -> None:
         """Complete the future with the error and wake all waiters."""
-        self._ended(None, error)
+        self._complete(None, error)
 
-    def _ended(self, reply: object, error: CallError | None) -> None:
+    def _complete(self, reply: object, error: CallError | None) -> None:
         self._end = (reply, error)
         waiting, self._waiting = self._waiting, []
         for answer in waiting:

@@ -115,7 +115,7 @@ class KuafuConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _consistent(self) -> KuafuConfig:
+    def _check_consistency(self) -> KuafuConfig:
         if self.bulk_above > self.max_message_size:
             raise ValueError("bulk_above must not exceed max_message_size: no message could be above it")
         return self

@@ -244,9 +244,9 @@ class ConnectionEnd:
             leaves_ns - now_ns,
             take_ns,
             kuafu.socket_ns,
-            self.arrived,
+            self.on_arrival,
             (envelope,),
-            self.lost,
+            self.on_lost,
         )
 
     def _send_explicit(self, envelope: Envelope, lead_ns: int, take_ns: int) -> None:
@@ -254,15 +254,19 @@ class ConnectionEnd:
         kuafu, size_bytes = self._kuafu, envelope.size_bytes
         here, there, args = self.machine, self.peer, (envelope,)
         if type(envelope) is Request and not envelope.number:
-            taken_in, copied = self.arrived, self._copied
-            kuafu.carry(here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, taken_in, args, self.lost, copied)
+            deliver, duplicate = self.on_arrival, self._deliver_duplicate
+            kuafu.carry(
+                here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, deliver, args, self.on_lost, duplicate
+            )
             return
         if not hasattr(envelope, "sequence"):
             self.sent += 1
             envelope.sequence = self.sent
-        kuafu.carry(here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, self._arrived_in_order, args, self.lost)
+        kuafu.carry(
+            here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, self._deliver_in_order, args, self.on_lost
+        )
 
-    def lost(self, envelope: Envelope) -> None:
+    def on_lost(self, envelope: Envelope) -> None:
         """Retransmit a lost message with exponential backoff, or give up once the peer is considered gone."""
         if self.connection.broken or self.connection.forgotten_by is self:
             return
@@ -273,9 +277,9 @@ class ConnectionEnd:
         if pause_ns > self._kuafu.config.keepalive:
             self._kuafu.give_up(self)
         else:
-            self._kuafu.wire.call_later(pause_ns, self._again, envelope)
+            self._kuafu.wire.call_later(pause_ns, self._retransmit, envelope)
 
-    def _again(self, envelope: Envelope) -> None:
+    def _retransmit(self, envelope: Envelope) -> None:
         if self.connection.plain or not (self.connection.broken or self.connection.forgotten_by is self):
             if self.machine.account is not None:
                 self.machine.account.resent += 1
@@ -283,42 +287,42 @@ class ConnectionEnd:
 
     # Arriving at the other end
 
-    def arrived(self, envelope: Envelope) -> None:
+    def on_arrival(self, envelope: Envelope) -> None:
         """Deliver an envelope that the remote proxy has received, and update the credits."""
         if self.far.is_paused:
-            self.far.deliver_after_pause(self.arrived, envelope)
+            self.far.deliver_after_pause(self.on_arrival, envelope)
             return
         if not self.connection.plain and self._is_undelivered():
             return
         if type(envelope) is Response:
             envelope.request.stage = "at-rest"
-            self._answered(envelope)
+            self._on_response(envelope)
             return
         request: Request = envelope  # type: ignore[assignment]
         account = request.account
         request.stage = "at-rest"
         if request.number:
-            account.arrived(request.size_bytes)
+            account.on_arrival(request.size_bytes)
             request.restart_idle_timeout()
         else:
-            account.consumed(request.size_bytes)
+            account.on_consumed(request.size_bytes)
             if account.waiting:
                 self._send_waiting(account)
         self._kuafu.arrive(request)
 
-    def _arrived_in_order(self, envelope: Envelope) -> None:
+    def _deliver_in_order(self, envelope: Envelope) -> None:
         """Deliver envelopes in sequence-number order, buffering any that arrive early."""
         parked = self.parked = self.parked or {}
         parked[envelope.sequence] = envelope
         while self.taken + 1 in parked:
             self.taken += 1
-            self.arrived(parked.pop(self.taken))
+            self.on_arrival(parked.pop(self.taken))
 
-    def _copied(self, envelope: Envelope) -> None:
+    def _deliver_duplicate(self, envelope: Envelope) -> None:
         """Deliver a duplicate of a one-way message, without using flow-control credit."""
         assert isinstance(envelope, Request), envelope
         if self.far.is_paused:
-            self.far.deliver_after_pause(self._copied, envelope)
+            self.far.deliver_after_pause(self._deliver_duplicate, envelope)
         elif self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
 
@@ -331,19 +335,19 @@ class ConnectionEnd:
             return True
         return False
 
-    def _answered(self, response: Response) -> None:
-        self.response_credits.consumed(response.credit_bytes)
+    def _on_response(self, response: Response) -> None:
+        self.response_credits.on_consumed(response.credit_bytes)
         if self.response_credits.waiting:
             self._send_waiting(self.response_credits)
         request = response.request
         account = request.account
-        account.answered(request.size_bytes)
-        account.answered_ns = self._sim.now
+        account.on_answer(request.size_bytes)
+        account.on_answer_ns = self._sim.now
         if account.waiting:
             request.end._send_waiting(account)
         if request.once is not None and response.incarnation:
             request.caller.incarnations[request.address] = response.incarnation
-        request.caller.returned(request.number, response.message, response.error)
+        request.caller.on_result(request.number, response.message, response.error)
 
     def is_acknowledging(self, silence_ns: int) -> bool:
         """Return whether TCP would acknowledge a segment within ``silence_ns`` of its transmission.

@@ -63,18 +63,18 @@ class Credits:
         self.transit += size_bytes
         return True
 
-    def arrived(self, size_bytes: int) -> None:
+    def on_arrival(self, size_bytes: int) -> None:
         """Move the credits of a request that has arrived from ``transit`` to ``held``."""
         self.transit -= size_bytes
         self.held += size_bytes
 
-    def answered(self, size_bytes: int) -> None:
+    def on_answer(self, size_bytes: int) -> None:
         """Release the credits of a request that has been answered."""
         self.held -= size_bytes
         self.used -= size_bytes
         self.returned += size_bytes
 
-    def consumed(self, size_bytes: int) -> None:
+    def on_consumed(self, size_bytes: int) -> None:
         """Release the credits of a message that has arrived and needs no answer."""
         self.transit -= size_bytes
         self.used -= size_bytes

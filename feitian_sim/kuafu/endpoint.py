@@ -253,7 +253,7 @@ class Endpoint:
         kuafu, proxy = self._kuafu, self.proxy
         if not proxy.alive or size_bytes > kuafu.max_message_size:
             if number:
-                self.owner.call_later(0, self.ended, number, self._cannot_leave(address, size_bytes))
+                self.owner.call_later(0, self.fail_call, number, self._cannot_leave(address, size_bytes))
             return None
         end = proxy.ends.get(target.index)
         if end is None or end.connection.broken or now_ns - end.last_ns > kuafu.idle_ns:
@@ -307,10 +307,10 @@ class Endpoint:
         if self.calls.pop(pending.number, None) is not None:
             pending.stop_timer()
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """Pass a call's result to its callback, unless the call has already ended."""
         if self.owner.deferred is not None:
-            self.owner.run(self.returned, number, message, error)
+            self.owner.run(self.on_result, number, message, error)
             return
         pending = self.calls.pop(number, None)
         if pending is None:
@@ -327,11 +327,11 @@ class Endpoint:
             method.failed += 1
             pending.on_error(error)
 
-    def ended(self, number: int, error: CallError) -> None:
+    def fail_call(self, number: int, error: CallError) -> None:
         """Fail a pending call with an error reported by the proxy or the operating system."""
-        self.returned(number, None, error)
+        self.on_result(number, None, error)
 
-    def streamed(self, number: int, flow: Flow) -> None:
+    def on_stream_started(self, number: int, flow: Flow) -> None:
         """Record the flow that streams the reply data of call ``number`` ahead of the reply itself."""
         pending = self.calls.get(number)
         if pending is not None:
@@ -413,7 +413,7 @@ class Endpoint:
                 pending.cutoff_ns = None
                 pending.until_ns = self._kuafu.sim.now + pending.within_ns
             else:
-                self.returned(pending.number, None, CallError("deadline", pending.address))
+                self.on_result(pending.number, None, CallError("deadline", pending.address))
         next_ns = min((call.until_ns for call in self.calls.values()), default=_NEVER)
         if next_ns < self._checks_ns:
             self._check_at(next_ns)
@@ -569,7 +569,7 @@ class Endpoint:
         call.answered = True
         sim = self._kuafu.sim
         if sim.delays:
-            late_ns += sim.injected_delay_ns("reply", self.machine.name, sim.now)
+            late_ns += sim.get_injected_delay_ns("reply", self.machine.name, sim.now)
         if late_ns:
             # The handler sees the call as answered, but it is still reset if the process dies before the reply is sent.
             self.owner.call_later(late_ns, self._send_answer, call, message, error)
@@ -584,7 +584,7 @@ class Endpoint:
             self.counters_of(call).abandoned += 1
         self._respond(request, message, error)
         if request.once is not None and self._replies is not None:
-            self._replies.ended(request.once, message, error)
+            self._replies.store_result(request.once, message, error)
         if call.on_answer is not None:
             call.on_answer()
         self.release_inbox(call)

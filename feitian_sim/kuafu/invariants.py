@@ -76,7 +76,7 @@ class AtMostOnce(Invariant):
         self._ran: dict[tuple[str, int], str] = {}
 
     @on("kuafu.rpc_run")
-    def _served(self, now_ns: int, fact: protocols.RpcRun) -> None:
+    def _on_served(self, now_ns: int, fact: protocols.RpcRun) -> None:
         if fact.repeatable:
             return
         self.evaluated += 1
@@ -101,7 +101,7 @@ class RepliesMatch(Invariant):
         self._refused: dict[tuple[str, int], str] = {}
 
     @on("kuafu.rpc_run")
-    def _served(self, now_ns: int, fact: protocols.RpcRun) -> None:
+    def _on_served(self, now_ns: int, fact: protocols.RpcRun) -> None:
         self._ran[fact.load, fact.number] = None
         self._check_refused(now_ns, fact.load, fact.number)
 
@@ -110,7 +110,7 @@ class RepliesMatch(Invariant):
             self.violate(now_ns, f"request {number} of {load} has run, and ended as {self._refused[load, number]}")
 
     @on("kuafu.rpc_ended")
-    def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
+    def _on_call_ended(self, now_ns: int, fact: _RpcEnded) -> None:
         if fact.error in ("refused", "unavailable", "too-large"):
             self._refused[fact.load, fact.number] = fact.error
             self._check_refused(now_ns, fact.load, fact.number)
@@ -141,7 +141,7 @@ class EndsByItsDeadline(Invariant):
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
-    def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
+    def _on_call_ended(self, now_ns: int, fact: _RpcEnded) -> None:
         self.evaluated += 1
         if fact.late_ns > 0:
             self.violate(now_ns, f"request {fact.number} of {fact.load} ended {fact.late_ns} ns after its deadline")
@@ -170,7 +170,7 @@ class NoEarlyTimeouts(Invariant):
     remedy = "a request must time out: shorten a client's deadline, and set no attempts, retry budget or circuit breaker"
 
     @on("kuafu.request_timed_out")
-    def _timed_out(self, now_ns: int, fact: facts.RequestTimedOut) -> None:
+    def _on_timeout(self, now_ns: int, fact: facts.RequestTimedOut) -> None:
         if fact.may_give_up:
             return
         self.evaluated += 1
@@ -193,7 +193,7 @@ class CreditsAreConserved(Invariant):
         self._balances: dict[str, list[int]] = {}
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
+    def _on_departure(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         if not fact.size_bytes:
             return
         self.evaluated += 1
@@ -206,7 +206,7 @@ class CreditsAreConserved(Invariant):
             self.violate(now_ns, f"{fact.account} has {balance[0]} bytes in flight, its window is {fact.window_bytes}")
 
     @on("kuafu.envelope_arrived")
-    def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
+    def _on_arrival(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
         if fact.sort != "request":
             # Notes and answers return their own credits.
             self._free(fact.account, fact.size_bytes)
@@ -249,12 +249,12 @@ class NoStarvation(Invariant):
         self._waiting: dict[str, dict[str, deque[_Waits]]] = {}
 
     @on("kuafu.envelope_made")
-    def _made(self, now_ns: int, fact: facts.EnvelopeMade) -> None:
+    def _on_request_made(self, now_ns: int, fact: facts.EnvelopeMade) -> None:
         flows = self._waiting.setdefault(fact.account, {})
         flows.setdefault(fact.flow, deque()).append(_Waits(now_ns, fact))
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
+    def _on_departure(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         flows = self._waiting.get(fact.account)
         mine = flows.get(fact.flow) if flows is not None else None
         if flows is None or not mine or (mine[0].number, mine[0].sort) != (fact.number, fact.sort):
@@ -328,12 +328,12 @@ class StreamsKeepTheirOrder(Invariant):
         self._streams: dict[str, deque[tuple[str, int]]] = {}
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
+    def _on_departure(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         if fact.stream:
             self._streams.setdefault(fact.stream, deque()).append((fact.sort, fact.number))
 
     @on("kuafu.envelope_arrived")
-    def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
+    def _on_arrival(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
         if not fact.stream:
             return
         self.evaluated += 1
@@ -370,17 +370,17 @@ class OneOutcome(Invariant):
         self._has_network_fault |= not fact.fault_kind.startswith(_LOCAL_FAULTS)
 
     @on("hardware.message_left")
-    def _left(self, now_ns: int, fact: hardware_facts.MessageLeft) -> None:
+    def _on_departure(self, now_ns: int, fact: hardware_facts.MessageLeft) -> None:
         self._in_flight[fact.number] = (now_ns, fact)
 
     @on("hardware.message_arrived")
-    def _arrived(self, now_ns: int, fact: hardware_facts.MessageArrived) -> None:
+    def _on_arrival(self, now_ns: int, fact: hardware_facts.MessageArrived) -> None:
         self.evaluated += 1
         if self._in_flight.pop(fact.number, None) is None:
             self.violate(now_ns, f"message {fact.number} arrived, and had arrived or been lost before")
 
     @on("hardware.message_lost")
-    def _lost(self, now_ns: int, fact: hardware_facts.MessageLost) -> None:
+    def _on_lost(self, now_ns: int, fact: hardware_facts.MessageLost) -> None:
         self.evaluated += 1
         known = self._in_flight.pop(fact.number, None)
         if known is None:
@@ -423,7 +423,7 @@ class QueuesAreBounded(Invariant):
     remedy = "a server must hold requests: give the rpc load more clients, or a smaller kuafu.inbox"
 
     @on("kuafu.inbox_filled")
-    def _filled(self, now_ns: int, fact: _InboxFilled) -> None:
+    def _on_queue_filled(self, now_ns: int, fact: _InboxFilled) -> None:
         self.evaluated += 1
         if fact.held_bytes > max(fact.max_bytes, fact.size_bytes):
             self.violate(

@@ -48,4 +48,4 @@ class Keepalive:
 
     @staticmethod
     def _give_up(call: PendingCall) -> None:
-        call.caller.ended(call.number, CallError("reset", call.address, "out of reach"))
+        call.caller.fail_call(call.number, CallError("reset", call.address, "out of reach"))

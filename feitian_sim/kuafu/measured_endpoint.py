@@ -44,12 +44,12 @@ class MeasuredEndpoint(Endpoint):
         self.account.sent_bytes += size_bytes
         return super()._send(target, address, number, message, size_bytes, now_ns, deadline_ns, once)
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         if number in self.calls and self.owner.deferred is None:
             self.account.calls += 1
             self.account.failed_calls += error is not None
-        super().returned(number, message, error)
+        super().on_result(number, message, error)
 
     def receive(self, request: Request) -> None:
         """See :class:`Endpoint`."""

@@ -39,8 +39,8 @@ class MessageTracingEndpoint(Endpoint):
         self.sim.emit(MessageDenied(reason))
         super()._deny(request, reason)
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         if number in self.calls and self.owner.deferred is None and self.sim.facts.wants(ResultReceived):
             self.sim.emit(ResultReceived(message, "" if error is None else error.kind))
-        super().returned(number, message, error)
+        super().on_result(number, message, error)

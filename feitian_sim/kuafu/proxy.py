@@ -73,7 +73,7 @@ class Proxy:
         #: Time that one message takes in the sending and in the receiving thread.
         self.send_ns = int(kuafu.config.send_cpu * machine.slow_factor)
         self.take_ns = int(kuafu.config.cpu_per_message * machine.slow_factor)
-        machine.cpu.on_pace(self._paced)
+        machine.cpu.on_pace(self._on_speed_changed)
         self.threads = kuafu.config.count_threads(machine.cpu.cores, machine.config.disk_count)
         kuafu.messenger.set_threads(machine, self.threads)
         #: Meters the time in which a message waits to be sent, up to ``queued_until_ns``.
@@ -100,7 +100,7 @@ class Proxy:
         """Whether it passes messages on: it is neither dead nor paused."""
         return self.alive and not self.is_paused
 
-    def _paced(self) -> None:
+    def _on_speed_changed(self) -> None:
         factor = self.machine.cpu.pace_of(self.owner)
         kuafu, before_ns = self._kuafu, self.take_ns
         self.send_ns = int(kuafu.config.send_cpu * factor)
@@ -117,9 +117,9 @@ class Proxy:
         """Start or restart the proxy as the process ``owner``."""
         self.alive = True
         self.owner = owner
-        self._paced()
+        self._on_speed_changed()
         self.free_ns = 0
-        owner.on_death(self._died)
+        owner.on_death(self._on_death)
 
     def boot_daemon(self, owner: Owner) -> None:
         """Start or restart the proxy of a machine, and announce both its restart and its death."""
@@ -139,7 +139,7 @@ class Proxy:
 
     def send_after_pause(self, send: Callable[[], object]) -> None:
         """Call ``send()`` when this proxy resumes, before it delivers anything that could cause a later message."""
-        self._unsent.append(self._kuafu.sim.queued(send))
+        self._unsent.append(self._kuafu.sim.mark_queued(send))
 
     def _send_unsent(self, _start_ns: int, _end_ns: int) -> None:
         unsent = self._unsent
@@ -170,7 +170,7 @@ class Proxy:
         if end is None:
             end = self._connect(peer)
             if peer is not self:
-                self._kuafu.opened(end.connection)
+                self._kuafu.on_connected(end.connection)
                 end.ready = end.other.ready = True
         return end
 
@@ -198,7 +198,7 @@ class Proxy:
         # If both proxies open at the same time, they share one connection (TCP simultaneous open).
         before = peer.ends.get(self.index)
         if before is not None:
-            self._kuafu.unknown_at(before)
+            self._kuafu.on_state_lost(before)
         peer.ends[self.index] = far
         return end
 
@@ -246,7 +246,7 @@ class Proxy:
             # On a path without faults neither half can be lost: one event represents both.
             kuafu.wire.call_later(2 * way_ns, self._open_both_ends, end, tries)
         else:
-            kuafu.carry(self.machine, end.peer, RESET_BYTES, 0, 0, 0, peer.receive_syn, (end, tries), self._syn_lost)
+            kuafu.carry(self.machine, end.peer, RESET_BYTES, 0, 0, 0, peer.receive_syn, (end, tries), self._on_syn_lost)
 
     def _open_both_ends(self, end: ConnectionEnd, tries: int) -> None:
         """Complete a handshake over a path without faults, unless something has changed meanwhile."""
@@ -256,12 +256,12 @@ class Proxy:
         if not peer.alive or not self._kuafu.is_path_healthy(self.machine, end.peer):
             self._send_syn(end, tries)
             return
-        self._kuafu.opened(end.connection)
+        self._kuafu.on_connected(end.connection)
         for side in (end.other, end):
             side.ready = True
             side.send_waiting()
 
-    def _syn_lost(self, end: ConnectionEnd, tries: int) -> None:
+    def _on_syn_lost(self, end: ConnectionEnd, tries: int) -> None:
         if end.ready:
             return
         pause_ns = self._kuafu.config.retransmit << tries
@@ -277,15 +277,15 @@ class Proxy:
             return
         if not self.alive:
             opener = end.near
-            rejected, again = opener.receive_rejection, opener._syn_lost
+            rejected, again = opener.receive_rejection, opener._on_syn_lost
             kuafu.carry(self.machine, end.machine, RESET_BYTES, 0, 0, 0, rejected, (end, tries), again)
             return
         opener = end.near
         kuafu.carry(
-            self.machine, end.machine, RESET_BYTES, 0, 0, 0, opener.receive_syn_ack, (end, tries), opener._syn_lost
+            self.machine, end.machine, RESET_BYTES, 0, 0, 0, opener.receive_syn_ack, (end, tries), opener._on_syn_lost
         )
         if not end.other.ready:
-            kuafu.opened(end.connection)
+            kuafu.on_connected(end.connection)
             end.other.ready = True
             end.other.send_waiting()
 
@@ -300,7 +300,7 @@ class Proxy:
         if not end.connection.broken:
             self._kuafu.abort(end.connection, "refused")
 
-    def _died(self) -> None:
+    def _on_death(self) -> None:
         self.alive = False
         for end in list(self.ends.values()):
             self._kuafu.cut(end)

@@ -62,7 +62,7 @@ class ReplyTable:
             self._answer(call, *entry.end)
         return False
 
-    def ended(self, once: Once, message: Any, error: CallError | None) -> None:
+    def store_result(self, once: Once, message: Any, error: CallError | None) -> None:
         """Store a call's result and send it to any duplicates of the call that are waiting."""
         entry = self._entries.get((once.caller, once.number))
         if entry is None or entry.end is not None:

@@ -252,11 +252,11 @@ class Kuafu:
 
         def deliver(flow: Flow) -> None:
             flows.pop(flow, None)
-            end.arrived(envelope)
+            end.on_arrival(envelope)
 
         def fail(flow: Flow, _reason: str) -> None:
             flows.pop(flow, None)
-            end.lost(envelope)
+            end.on_lost(envelope)
 
         flow = self._datacenter.network.transfer(
             end.machine,
@@ -288,7 +288,7 @@ class Kuafu:
         network = self._datacenter.network
         return network.reachable(machine, peer) and not network.impaired(machine, peer)
 
-    def opened(self, connection: Connection) -> None:
+    def on_connected(self, connection: Connection) -> None:
         """Mark a connection as open after a successful handshake."""
         if connection.open:
             # Both ends have sent a SYN.
@@ -385,7 +385,7 @@ class Kuafu:
         """Fail pending calls from proxy ``near`` to proxy ``far``; with ``until_ns``, only those made by then."""
         for pending in self._calls(near, far):
             if until_ns is None or pending.since_ns <= until_ns:
-                pending.caller.ended(pending.number, CallError(reason, pending.address))
+                pending.caller.fail_call(pending.number, CallError(reason, pending.address))
 
     @staticmethod
     def _calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
@@ -418,13 +418,13 @@ class Kuafu:
             end.ready = False
             if end.near.ends.get(end.far.index) is end:
                 del end.near.ends[end.far.index]
-                self.unknown_at(end)
+                self.on_state_lost(end)
             self._fail_calls(end.near, end.far, "reset")
             # Callers at the other end probe after the keepalive time, and learn that the connection is unknown here.
-            self.wire.call_later(self.config.keepalive, self._disowned, end.other)
+            self.wire.call_later(self.config.keepalive, self._on_reset, end.other)
         return len(ends)
 
-    def unknown_at(self, end: ConnectionEnd) -> None:
+    def on_state_lost(self, end: ConnectionEnd) -> None:
         """Handle ``end`` losing its state: if it opened the connection, stop counting the connection as open."""
         if end is end.connection.ends[0]:
             self.open_connections.remove(end.connection)
@@ -444,9 +444,9 @@ class Kuafu:
 
     def disown(self, end: ConnectionEnd) -> None:
         """Send a TCP reset to ``end``, whose message reached a peer that has lost the connection's state."""
-        self.carry(end.peer, end.machine, RESET_BYTES, 0, 0, 0, self._disowned, (end,))
+        self.carry(end.peer, end.machine, RESET_BYTES, 0, 0, 0, self._on_reset, (end,))
 
-    def _disowned(self, end: ConnectionEnd) -> None:
+    def _on_reset(self, end: ConnectionEnd) -> None:
         """Close a half-open connection and fail the calls of ``end``, which has just detected that state."""
         if end.connection.broken:
             return

@@ -61,11 +61,11 @@ class SequenceTracingEndpoint(Endpoint):
         self.sim.emit(ResultSent(request, message, error))
         super()._respond(request, message, error)
 
-    def returned(self, number: int, message: object, error: CallError | None) -> None:
+    def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         if self.owner.alive and self.owner.deferred is None:
             self.sim.emit(ResultArrived(number, error, number in self.calls))
-        super().returned(number, message, error)
+        super().on_result(number, message, error)
 
     def die(self) -> None:
         """See :class:`Endpoint`."""

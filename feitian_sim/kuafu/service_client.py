@@ -175,10 +175,10 @@ class ServiceCaller:
         if service.known:
             self._try(call, service.addresses)
             return
-        service.waiting.append(self._endpoint.sim.queued(partial(self._resolve, call)))
-        self._endpoint.owner.call_later(call.until_ns - self._endpoint.now_ns, self._never_known, call)
+        service.waiting.append(self._endpoint.sim.mark_queued(partial(self._resolve, call)))
+        self._endpoint.owner.call_later(call.until_ns - self._endpoint.now_ns, self._report_if_unresolved, call)
 
-    def _never_known(self, call: ServiceCall) -> None:
+    def _report_if_unresolved(self, call: ServiceCall) -> None:
         if not call.attempts and not call.over:
             self._policy.config.report_timeout(self._endpoint.sim, call.target, call.until_ns)
             self._end(call, CallError("deadline", call.target, "its servers did not become known in time"))
@@ -200,7 +200,7 @@ class ServiceCaller:
             is_local = self._prefers_own_zone and not call.tried
             address = self.balancer.choose(self._endpoint.in_own_zone(addresses) if is_local else addresses, call.tried)
         else:
-            self._failed(call, "", CallError("unavailable", call.target, "no server found for this name"))
+            self._on_error(call, "", CallError("unavailable", call.target, "no server found for this name"))
             return
         once = None
         if not call.repeatable:
@@ -214,14 +214,14 @@ class ServiceCaller:
             address,
             call.message,
             self._policy.timeout_ns(now_ns, call.until_ns),
-            partial(self._replied, call, address),
-            partial(self._failed, call, address),
+            partial(self._on_reply, call, address),
+            partial(self._on_error, call, address),
             once=once,
         )
 
-    def _replied(self, call: ServiceCall, address: str, reply: object) -> None:
+    def _on_reply(self, call: ServiceCall, address: str, reply: object) -> None:
         if call.error_in is not None and (error := call.error_in(reply)) is not None:
-            self._failed(call, address, error)
+            self._on_error(call, address, error)
             return
         self.balancer.call_ended(address)
         self._policy.succeeded(self._endpoint.now_ns)
@@ -229,7 +229,7 @@ class ServiceCaller:
         call.pending = None
         call.replied(reply)
 
-    def _failed(self, call: ServiceCall, address: str, error: CallError) -> None:
+    def _on_error(self, call: ServiceCall, address: str, error: CallError) -> None:
         if call.pending is not None and call.repeatable:
             call.until_ns += call.pending.measure_transmission_ns(error)
         call.pending = None

@@ -58,7 +58,7 @@ class TracedConnectionEnd(ConnectionEnd):
             self._emit_made(response, self.response_credits, response.request.address)
         super().answer(response)
 
-    def arrived(self, envelope: Envelope) -> None:
+    def on_arrival(self, envelope: Envelope) -> None:
         """See :class:`ConnectionEnd`."""
         if self.connection.plain and not self.far.is_paused:
             frees, frees_bytes = "", 0
@@ -80,7 +80,7 @@ class TracedConnectionEnd(ConnectionEnd):
                     frees_bytes,
                 )
             )
-        super().arrived(envelope)
+        super().on_arrival(envelope)
 
     def check(self) -> None:
         """See :class:`ConnectionEnd`."""

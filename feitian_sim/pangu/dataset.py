@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.columns import Column, compact, counted, narrowest
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -198,8 +198,8 @@ def explain_overfull(view: ClusterView, config: PanguConfig, server: str = "") -
     capacity_bytes = int(view.capacity_bytes[view.alive].sum())
     where = f" on {server}" if server else " where the placement needs room" if raw_bytes <= capacity_bytes else ""
     return (
-        f"{DISKS_FULL}{where}: pangu.dataset takes {rounded_size(raw_bytes)} as {config.scheme.name}, and the cluster "
-        f"starts with {rounded_size(capacity_bytes)}; store less, add machines, or raise cluster.machine.disk.capacity"
+        f"{DISKS_FULL}{where}: pangu.dataset takes {format_rounded_size(raw_bytes)} as {config.scheme.name}, and the cluster "
+        f"starts with {format_rounded_size(capacity_bytes)}; store less, add machines, or raise cluster.machine.disk.capacity"
     )
 
 
@@ -317,7 +317,7 @@ def _file_sizes(stream: Stream, config: DatasetConfig) -> Ints:
     drawn = np.zeros(0, dtype=np.int64)
     missing = config.bytes
     while missing > 0:
-        count = int(missing / max(config.file_size.expected(), 1.0) * 1.05) + 16
+        count = int(missing / max(config.file_size.compute_mean(), 1.0) * 1.05) + 16
         # No file is larger than the dataset; the sum of huge draws would overflow.
         more = np.clip(config.file_size.samples(stream, count), 1, config.bytes)
         drawn = np.concatenate([drawn, more])

@@ -11,7 +11,7 @@ import numpy as np
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, create_warning
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.kernel.number_format import format_seconds, pluralize
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.limitations import LIMITATIONS
 from feitian_sim.pangu.metrics.moves import find_blocked_drains
@@ -48,7 +48,7 @@ def _has_marked_out_a_rack(run: MeasuredRun) -> bool:
     # A host without a rack is described as a rack of its own, which no rule names.
     min_servers = 1 if pangu.spread is not None and pangu.spread.rack is not None else 2
     inventory = run.scenario.cluster.inventory
-    machines = inventory.named()
+    machines = inventory.list_servers()
     for kinds in inventory.by_rack():
         servers = [name for name, kind in islice(machines, len(kinds)) if kind.machine.disk_count]
         for dead_s, returned_s in (outage for server in servers for outage in outages[server]):
@@ -78,7 +78,7 @@ def _list_outages(tables: Tables) -> defaultdict[str, list[tuple[float, float]]]
 
 def _diagnose_chunks(run: MeasuredRun) -> Iterator[Diagnostic]:
     tables = run.tables
-    total = counted(int(tables.last("pangu.survival", "chunks") or 0), "chunk")
+    total = pluralize(int(tables.last("pangu.survival", "chunks") or 0), "chunk")
     lost = int(tables.last("pangu.survival", "lost") or 0)
     if lost:
         yield create_degraded(
@@ -87,10 +87,10 @@ def _diagnose_chunks(run: MeasuredRun) -> Iterator[Diagnostic]:
     yield from _diagnose_unreadable(tables, lost)
     unrepaired = int(tables.last("pangu.survival", "under_replicated") or 0) - lost
     if unrepaired > 0:
-        message = f"the run ended with {counted(unrepaired, 'chunk')} below full redundancy"
+        message = f"the run ended with {pluralize(unrepaired, 'chunk')} below full redundancy"
         if blocked := tables.lookup("pangu.backfill_blocked", "reason", "groups"):
             for reason, groups in blocked.items():
-                message += f". The repair of {counted(int(groups), 'placement group')} is blocked: {reason}"
+                message += f". The repair of {pluralize(int(groups), 'placement group')} is blocked: {reason}"
         elif tables.count("pangu.repair_limited", limit="disk_space"):
             message += ", and repair found the disks full"
         yield create_degraded("redundancy-not-restored", _describe_full_disk(run) + message)
@@ -117,12 +117,12 @@ def _diagnose_unreadable(tables: Tables, lost: int) -> Iterator[Diagnostic]:
         return
     at_end = int(chunks[-1])
     if at_end > lost:
-        message = f"at the end, {counted(at_end - lost, 'chunk')} of data cannot be read. That data is still on disk"
+        message = f"at the end, {pluralize(at_end - lost, 'chunk')} of data cannot be read. That data is still on disk"
         yield create_degraded("data-unreadable", message, weight=UNREADABLE_WEIGHT)
     lasted_s = np.diff(tables.column("pangu.unserved", "since_s"), append=tables.duration_s)
     # What stays unreadable from some time on is reported above, or as lost.
     temporary = (chunks - np.minimum.accumulate(chunks[::-1])[::-1]) * (lasted_s > 0)
     if temporary.any():
         duration = format_seconds(float(lasted_s[temporary > 0].sum()))
-        message = f"for {duration}, up to {counted(int(temporary.max()), 'chunk')} of data could not be read"
+        message = f"for {duration}, up to {pluralize(int(temporary.max()), 'chunk')} of data could not be read"
         yield create_degraded("data-was-unreadable", message, weight=UNREADABLE_WEIGHT)

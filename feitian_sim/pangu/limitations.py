@@ -43,7 +43,9 @@ def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:
     if run.config(PanguConfig).commit_seeks:
         return False
     sizes = (load.file_size for load in run.scenario.load if load.kind in ("write", "mix") and load.file_size)
-    has_small_pieces = any(size.expected() / run.config(PanguConfig).stripe_chunks < _SMALL_PIECE_BYTES for size in sizes)
+    has_small_pieces = any(
+        size.compute_mean() / run.config(PanguConfig).stripe_chunks < _SMALL_PIECE_BYTES for size in sizes
+    )
     return has_small_pieces and not run.has_only_ssds and run.utilization("disk") > BUSY
 
 

@@ -33,7 +33,7 @@ from feitian_sim.paxos.effects import (
 from feitian_sim.paxos.log_entries import NOOP, Ballot, Members, Noop
 from feitian_sim.paxos.messages import MESSAGES, Snapshot
 from feitian_sim.paxos.quorums import Member, Quorums, QuorumSystem
-from feitian_sim.paxos.records import Base, Record, founding_record
+from feitian_sim.paxos.records import Base, Record, create_first_record
 from feitian_sim.paxos.replica import Replica
 
 __all__ = [
@@ -61,5 +61,5 @@ __all__ = [
     "Snapshot",
     "TakeSnapshot",
     "Write",
-    "founding_record",
+    "create_first_record",
 ]

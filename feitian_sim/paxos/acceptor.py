@@ -98,7 +98,7 @@ class Acceptor:
         """Restart the journal after a durable snapshot, keeping only the entries beyond the snapshot's index."""
         log = self.log
         log.cut(snapshot.index)
-        after = log.accepted_from(snapshot.index + 1)
+        after = log.list_accepted_from(snapshot.index + 1)
         self._write(Base(snapshot.index, snapshot.members, self.promised, log.chosen, after, self.voter))
 
     def replay(self, records: Iterable[Record], snapshot: Snapshot | None) -> tuple[int, ...]:

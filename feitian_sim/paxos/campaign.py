@@ -33,7 +33,7 @@ class Campaign:
         self._own_record = 0
 
     @classmethod
-    def won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
+    def create_won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
         """Return a campaign that is already won, for the initial leader that a Paxos group starts with."""
         campaign = cls(context)
         campaign.ballot = ballot
@@ -51,13 +51,13 @@ class Campaign:
         for member in context.others:
             context.send(member, PreVote(self.ballot, context.acceptor.log.chosen))
 
-    def granted(self, member: int) -> None:
+    def on_pre_vote_granted(self, member: int) -> None:
         """Count the pre-vote of ``member``, and start phase 1 once a quorum has granted it."""
         self._granted |= 1 << member
         if not self.preparing and self._context.phase1[self._granted]:
             self._prepare()
 
-    def rejected(self, promised: Ballot) -> None:
+    def on_pre_vote_denied(self, promised: Ballot) -> None:
         """Handle a denied pre-vote: retry with a higher ballot if ``promised`` is at least the requested ballot."""
         if not self.preparing and promised >= self.ballot:
             self.ballot = promised.next_for(self._context.me)
@@ -71,7 +71,7 @@ class Campaign:
         promised = context.acceptor.promise(self.ballot)
         assert promised, "a candidate that is bound to a ballot above its own"
         self._own_record = context.written
-        self._take(context.acceptor.log.accepted_from(self.first))
+        self._keep_highest_ballots(context.acceptor.log.list_accepted_from(self.first))
         for member in context.others:
             # The own promise must be durable first: otherwise the same ballot could be used again after a crash.
             context.send_durable(member, Prepare(self.ballot, self.first))
@@ -82,12 +82,12 @@ class Campaign:
             if not self.promised >> member & 1:
                 self._context.send(member, Prepare(self.ballot, self._context.acceptor.log.chosen + 1))
 
-    def promise_from(self, member: int, entries: tuple[tuple[int, Entry], ...]) -> None:
+    def on_promise(self, member: int, entries: tuple[tuple[int, Entry], ...]) -> None:
         """Count the promise of ``member``, and merge the accepted ``entries`` that it reports."""
         self.promised |= 1 << member
-        self._take(entries)
+        self._keep_highest_ballots(entries)
 
-    def own_durable(self) -> None:
+    def on_durable(self) -> None:
         """Count this member's own promise once it is durable."""
         if self.preparing and self._context.durable >= self._own_record:
             self.promised |= 1 << self._context.me
@@ -97,7 +97,7 @@ class Campaign:
         """Whether a quorum has promised this campaign's ballot."""
         return self.preparing and self._context.phase1[self.promised]
 
-    def _take(self, entries: tuple[tuple[int, Entry], ...]) -> None:
+    def _keep_highest_ballots(self, entries: tuple[tuple[int, Entry], ...]) -> None:
         for slot, entry in entries:
             present = self._accepted.get(slot)
             assert present is None or present.ballot != entry.ballot or present.value == entry.value, (
@@ -106,7 +106,7 @@ class Campaign:
             if present is None or entry.ballot > present.ballot:
                 self._accepted[slot] = entry
 
-    def must_propose(self, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self, after: int) -> list[tuple[Any, int]]:
         """The values to propose for the slots above ``after``, in order: accepted values, and no-ops in the holes."""
         last = max(self._accepted, default=after)
         found: list[tuple[Any, int]] = []

@@ -136,7 +136,7 @@ class PaxosConfig(StrictModel):
         return derived | keys
 
     @model_validator(mode="after")
-    def _consistent(self) -> PaxosConfig:
+    def _check_consistency(self) -> PaxosConfig:
         if self.lease > self.election_timeout:
             raise ValueError(
                 "lease must not exceed election_timeout: members would start an election while they are bound to the "

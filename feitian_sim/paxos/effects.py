@@ -15,7 +15,7 @@ from feitian_sim.paxos.records import Record
 
 
 class Write(NamedTuple):
-    """Append a record to the journal and sync it. ``Replica.durable`` is called when it is durable."""
+    """Append a record to the journal and sync it. ``Replica.on_durable`` is called when it is durable."""
 
     record: Record
 
@@ -69,14 +69,14 @@ class Deposed(NamedTuple):
 
 @record
 class TakeSnapshot:
-    """Snapshot the current state machine, after slot ``index``, then call ``Replica.snapshot_saved``."""
+    """Snapshot the current state machine, after slot ``index``, then call ``Replica.on_snapshot_saved``."""
 
     index: int
     members: tuple[int, ...]
 
 
 class Restore(NamedTuple):
-    """Save this snapshot; once it is durable, restore the state from it and call ``Replica.snapshot_saved``."""
+    """Save this snapshot; once it is durable, restore the state from it and call ``Replica.on_snapshot_saved``."""
 
     snapshot: Snapshot
 

@@ -106,5 +106,5 @@ class ElectionTimer(Component):
         The member with the shortest timeout then starts the next election. A member that has just restarted waits until
         it may vote.
         """
-        self.follower_lease.released(now_ns)
+        self.follower_lease.release(now_ns)
         self.due_ns = max(now_ns + self._delay_ns, self.follower_lease.bound_until_ns)

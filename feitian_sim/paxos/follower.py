@@ -36,7 +36,7 @@ class Follower:
 
     # Messages from candidates
 
-    def pre_vote(self, sender: int, message: PreVote, now_ns: int) -> None:
+    def on_pre_vote(self, sender: int, message: PreVote, now_ns: int) -> None:
         """Handle a pre-vote: reply whether the candidate's ballot would be promised. No state changes."""
         context, log = self._context, self._context.acceptor.log
         bound = self._role.is_bound(sender, message.chosen, now_ns) or message.ballot < context.acceptor.promised
@@ -48,7 +48,7 @@ class Follower:
             # The candidate was removed from the group and does not know it, or it would not start an election.
             self._learner.give(sender, message.chosen + 1)
 
-    def prepare(self, sender: int, message: Prepare, now_ns: int) -> None:
+    def on_prepare(self, sender: int, message: Prepare, now_ns: int) -> None:
         """Handle a candidate's request for a promise (phase 1).
 
         A member that is bound by a lease ignores it. Without pre-vote it promises at once, which deposes its leader, but
@@ -72,22 +72,22 @@ class Follower:
             if bound:
                 self._role.withheld = message
             else:
-                context.send_durable(sender, Promise(message.ballot, log.accepted_from(message.first)))
+                context.send_durable(sender, Promise(message.ballot, log.list_accepted_from(message.first)))
 
     def send_withheld_promise(self, now_ns: int) -> None:
         """Answer the request whose reply was withheld, if the lease has ended."""
         message = self._role.withheld
         if message is not None and self._role.timer.follower_lease.is_free(now_ns):
             self._role.withheld = None
-            self.prepare(message.ballot.proposer, message, now_ns)
+            self.on_prepare(message.ballot.proposer, message, now_ns)
 
-    def resigned(self, sender: int, message: Resigned, now_ns: int) -> None:
+    def on_resigned(self, sender: int, message: Resigned, now_ns: int) -> None:
         """Handle a leader's notice that it has resigned."""
-        self._role.leader_resigned(sender, message.ballot, now_ns)
+        self._role.on_leader_resigned(sender, message.ballot, now_ns)
 
     # Messages from the leader
 
-    def accept(self, sender: int, message: Accept, now_ns: int) -> None:
+    def on_accept(self, sender: int, message: Accept, now_ns: int) -> None:
         """Handle the leader's request to accept values (phase 2)."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
@@ -97,20 +97,20 @@ class Follower:
         accepted = context.acceptor.accept(message.ballot, message.first, message.values)
         assert accepted, "rejected the current leader's values"
         if not learner.installing:
-            learner.advance(log.known_under(message.ballot, message.chosen))
+            learner.advance(log.find_last_chosen(message.ballot, message.chosen))
         if context.acceptor.voter:
             context.send_durable(
                 sender, Accepted(message.ballot, message.first, message.last, log.chosen, message.sent_ns)
             )
         learner.catch_up(sender, message.chosen, now_ns)
 
-    def heartbeat(self, sender: int, message: Heartbeat, now_ns: int) -> None:
+    def on_heartbeat(self, sender: int, message: Heartbeat, now_ns: int) -> None:
         """Handle a leader's heartbeat: apply the newly chosen slots, reply, and fetch missing entries."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
             context.send_durable(sender, Rejected(message.ballot, context.acceptor.promised))
             return
         if not learner.installing:
-            learner.advance(log.known_under(message.ballot, message.chosen))
+            learner.advance(log.find_last_chosen(message.ballot, message.chosen))
         context.send(sender, HeartbeatSeen(message.ballot, log.chosen, message.sent_ns, context.acceptor.voter))
         learner.catch_up(sender, message.chosen, now_ns)

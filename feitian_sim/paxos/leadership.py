@@ -76,20 +76,20 @@ class Leadership:
         self._rounds = Rounds(context)
         self._queue: deque[tuple[Any, int, Any]] = deque()
         self._next_slot = context.acceptor.log.chosen + 1
-        self._recovered: deque[tuple[Any, int]] = deque(campaign.must_propose(context.acceptor.log.chosen))
+        self._recovered: deque[tuple[Any, int]] = deque(campaign.list_values_to_propose(context.acceptor.log.chosen))
         # Slot of a change of members that is not chosen yet, or 0.
         self._barrier = 0
         #: Slot of the own no-op; 0 until it is proposed.
         self.own_noop = 0
 
     @classmethod
-    def established_at_start(cls, context: ReplicaContext, campaign: Campaign, now_ns: int) -> Leadership:
+    def create_established(cls, context: ReplicaContext, campaign: Campaign, now_ns: int) -> Leadership:
         """Return the state of a Paxos group's initial leader, whose no-op all members already store in slot 1."""
         leadership = cls(context, campaign, now_ns)
         leadership.established = True
         leadership.own_noop = 1
         for member in context.members:
-            leadership.lease.answered(member, now_ns)
+            leadership.lease.record_answer(member, now_ns)
             leadership.matched[member] = 1
         return leadership
 
@@ -123,12 +123,12 @@ class Leadership:
     def advance(self, now_ns: int) -> None:
         """Send pending proposals in batches, up to the limit on batches in flight."""
         while len(self._rounds) < self._context.config.window and not self._barrier and self._campaign.is_won:
-            batch = self._next_batch()
+            batch = self._take_next_batch()
             if not batch:
                 return
             self._send_round(batch, now_ns)
 
-    def _next_batch(self) -> list[tuple[Any, int, Any]]:
+    def _take_next_batch(self) -> list[tuple[Any, int, Any]]:
         """Take the next batch to propose: recovered values first, then the leader's no-op, then queued commands."""
         config = self._context.config
         batch: list[tuple[Any, int, Any]] = []
@@ -185,23 +185,23 @@ class Leadership:
 
     # Answers
 
-    def accepted(self, member: int, first: int, last: int) -> None:
+    def on_accepted(self, member: int, first: int, last: int) -> None:
         """Record that ``member`` has accepted the slots ``first`` to ``last``."""
-        self._rounds.accepted(member, first, last)
+        self._rounds.on_accepted(member, first, last)
 
-    def own_durable(self) -> None:
+    def on_durable(self) -> None:
         """Count the leader's own vote for each batch whose journal record has become durable."""
-        self._rounds.own_durable()
+        self._rounds.on_durable()
 
-    def answered(self, member: int, chosen: int) -> None:
+    def record_progress(self, member: int, chosen: int) -> None:
         """Record that ``member`` has learned the log up to slot ``chosen``."""
         if chosen > self.matched.get(member, 0):
             self.matched[member] = chosen
 
-    def promise_from(self, member: int, entries: tuple[Any, ...], now_ns: int) -> None:
+    def on_promise(self, member: int, entries: tuple[Any, ...], now_ns: int) -> None:
         """Handle a promise that arrives late, or that was requested after a membership change."""
         was_won = self._campaign.is_won
-        self._campaign.promise_from(member, entries)
+        self._campaign.on_promise(member, entries)
         if not was_won and self._campaign.is_won:
             self._recover_rest()
             self.advance(now_ns)
@@ -219,7 +219,7 @@ class Leadership:
         self.established = True
         self._context.out.append(Elected(self.ballot))
 
-    def round_was_chosen(self, round_: Round, members_before: tuple[int, ...], now_ns: int) -> None:
+    def on_round_chosen(self, round_: Round, members_before: tuple[int, ...], now_ns: int) -> None:
         """Complete the pending membership change if the applied batch ``round_`` contained it.
 
         ``members_before`` is the membership before the batch was applied.
@@ -235,7 +235,7 @@ class Leadership:
 
     def _recover_rest(self) -> None:
         if not self.own_noop:
-            self._recovered = deque(self._campaign.must_propose(self._next_slot - 1))
+            self._recovered = deque(self._campaign.list_values_to_propose(self._next_slot - 1))
 
     # Time
 
@@ -252,7 +252,7 @@ class Leadership:
         self.announce_due_ns = None
         self._last_sent_ns = now_ns
         self.next_beat_ns = now_ns + context.config.heartbeat
-        self.reads.requested(now_ns)
+        self.reads.record_round(now_ns)
         self.send_heartbeats(context.others, now_ns)
         if not self._campaign.is_won:
             self._campaign.request_again()

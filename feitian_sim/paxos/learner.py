@@ -113,7 +113,7 @@ class Learner:
         self._context.out.append(Restore(snapshot))
         return True
 
-    def saved(self, snapshot: Snapshot, now_ns: int) -> None:
+    def on_snapshot_saved(self, snapshot: Snapshot, now_ns: int) -> None:
         """Compact the log up to a snapshot that has become durable.
 
         If the snapshot came from another member, the state machine has already been restored from it.
@@ -161,5 +161,5 @@ class Learner:
                 self._sending[to] = snapshot
             context.send(to, Install(snapshot, offset, end))
         else:
-            found = log.chosen_from(first, context.config.catch_up_bytes)
+            found = log.list_chosen_from(first, context.config.catch_up_bytes)
             context.send(to, Learn(first, tuple(found), log.chosen))

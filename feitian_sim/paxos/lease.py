@@ -30,7 +30,7 @@ class LeaderLease:
         self._length_ns = lease_ns - clock_error_ns
         self._sent_ns: dict[int, int] = {}
 
-    def answered(self, member: int, sent_ns: int) -> None:
+    def record_answer(self, member: int, sent_ns: int) -> None:
         """Record that ``member`` has answered a message sent at ``sent_ns``."""
         if sent_ns > self._sent_ns.get(member, _NEVER):
             self._sent_ns[member] = sent_ns
@@ -81,7 +81,7 @@ class FollowerLease:
         """Renew the lease on a message that arrived from the leader at ``at_ns``."""
         self.bound_until_ns = max(self.bound_until_ns, at_ns + self._lease_ns)
 
-    def released(self, now_ns: int) -> None:
+    def release(self, now_ns: int) -> None:
         """End the lease early because the leader has resigned; the waiting period after a restart still applies."""
         self.bound_until_ns = max(now_ns, self._forgotten_until_ns)
 

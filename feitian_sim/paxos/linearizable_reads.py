@@ -30,7 +30,7 @@ class Reads:
     def __len__(self) -> int:
         return len(self._waiting)
 
-    def requested(self, now_ns: int) -> None:
+    def record_round(self, now_ns: int) -> None:
         """Record the start of a heartbeat round."""
         self._requested_ns = now_ns
 

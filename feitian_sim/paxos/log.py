@@ -54,7 +54,7 @@ class Log:
         if slot > self.last:
             self.last = slot
 
-    def known_under(self, ballot: Ballot, upto: int) -> int:
+    def find_last_chosen(self, ballot: Ballot, upto: int) -> int:
         """Return the last slot known to be chosen, given the leader's report that slots up to ``upto`` are.
 
         Only an entry accepted under the leader's ``ballot`` is certain to hold the chosen value. An entry of an older
@@ -74,7 +74,7 @@ class Log:
         assert slot in self._entries, f"slot {slot} is chosen and empty here"
         return self._entries[slot]
 
-    def chosen_from(self, first: int, limit_bytes: int) -> list[Entry]:
+    def list_chosen_from(self, first: int, limit_bytes: int) -> list[Entry]:
         """Chosen entries from slot ``first`` on: at least one, then as many as fit into ``limit_bytes``."""
         assert first > self.base, f"slot {first} is cut"
         found: list[Entry] = []
@@ -87,7 +87,7 @@ class Log:
             found.append(entry)
         return found
 
-    def accepted_from(self, first: int) -> tuple[tuple[int, Entry], ...]:
+    def list_accepted_from(self, first: int) -> tuple[tuple[int, Entry], ...]:
         """All accepted entries from slot ``first`` on, by slot."""
         assert first > self.base, f"slot {first} is cut"
         return tuple((slot, self._entries[slot]) for slot in range(first, self.last + 1) if slot in self._entries)

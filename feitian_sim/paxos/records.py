@@ -84,7 +84,7 @@ def count_written_bytes(appended: Record) -> int:
     return _HEADER_BYTES if isinstance(appended, Base) else appended.size_bytes
 
 
-def founding_record(members: tuple[int, ...], first_leader: int | None = None) -> Base:
+def create_first_record(members: tuple[int, ...], first_leader: int | None = None) -> Base:
     """Return the first record of a new member's journal, so that an empty journal always means a lost disk.
 
     A newly added replica starts with an empty membership list. With a ``first_leader``, the group starts in that leader's

@@ -1,7 +1,7 @@
 """A replica: one member of a replicated log, as a pure state machine that turns inputs into effects.
 
 The caller passes in the time on the member's own clock, and passes the random number for an election to
-:meth:`Replica.woken` and :meth:`Replica.redraw_timeout`. State that must survive a crash is written as journal records.
+:meth:`Replica.on_timer` and :meth:`Replica.redraw_timeout`. State that must survive a crash is written as journal records.
 A message that depends on a record is not sent until that record is durable (:mod:`.effects`).
 """
 
@@ -81,20 +81,20 @@ class Replica:
         if first_leader is not None:
             self._role.start_with_leader(Ballot(1, first_leader), now_ns)
         self._handlers: dict[type, Callable[[int, Any, int], None]] = {
-            Accept: self._follower.accept,
-            Accepted: self._accepted,
-            Heartbeat: self._follower.heartbeat,
-            HeartbeatSeen: self._heartbeat_seen,
-            PreVote: self._follower.pre_vote,
-            PreVoted: self._pre_voted,
-            Prepare: self._follower.prepare,
-            Promise: self._promise,
-            Rejected: self._rejected,
-            TooFarBehind: self._too_far_behind,
-            Fetch: self._fetch,
-            Learn: self._learn,
-            Install: self._install,
-            Resigned: self._follower.resigned,
+            Accept: self._follower.on_accept,
+            Accepted: self._on_accepted,
+            Heartbeat: self._follower.on_heartbeat,
+            HeartbeatSeen: self._on_heartbeat_seen,
+            PreVote: self._follower.on_pre_vote,
+            PreVoted: self._on_pre_voted,
+            Prepare: self._follower.on_prepare,
+            Promise: self._on_promise,
+            Rejected: self._on_rejected,
+            TooFarBehind: self._on_too_far_behind,
+            Fetch: self._on_fetch,
+            Learn: self._on_learn,
+            Install: self._on_install,
+            Resigned: self._follower.on_resigned,
         }
 
     def start(self, now_ns: int, uniform: float) -> list[Effect]:
@@ -110,7 +110,7 @@ class Replica:
         self._learner.replay()
         if self._role.leadership is not None:
             self._context.out.append(Elected(self._role.leadership.ballot))
-        return self._taken()
+        return self._take_effects()
 
     # State
 
@@ -180,7 +180,7 @@ class Replica:
 
     @property
     def next_wake_ns(self) -> int | None:
-        """Time at which :meth:`woken` must be called."""
+        """Time at which :meth:`on_timer` must be called."""
         return self._role.next_wake_ns
 
     @property
@@ -199,7 +199,7 @@ class Replica:
         """Notify the other members of the chosen slots."""
         if self._role.leadership is not None:
             self._role.leadership.beat(now_ns)
-        return self._taken()
+        return self._take_effects()
 
     def redraw_timeout(self, now_ns: int, uniform: float) -> None:
         """Restart the election timer with a timeout set by ``uniform`` in (0, 1), after promising another's ballot.
@@ -210,11 +210,11 @@ class Replica:
         self._role.timer.draw(uniform, now_ns)
 
     def election_is_due(self, now_ns: int) -> bool:
-        """Whether :meth:`woken` would start an election now, and so need a random number."""
+        """Whether :meth:`on_timer` would start an election now, and so need a random number."""
         role = self._role
         return role.leadership is None and role.withheld is None and role.may_campaign and role.timer.due_ns <= now_ns
 
-    def woken(self, now_ns: int, uniform: float) -> list[Effect]:
+    def on_timer(self, now_ns: int, uniform: float) -> list[Effect]:
         """Handle a timer wake-up: send heartbeats or a withheld promise, step down, or start an election.
 
         ``uniform`` in (0, 1) sets the next election timeout if an election starts.
@@ -231,18 +231,18 @@ class Replica:
         elif self._role.withheld is not None:
             self._follower.send_withheld_promise(now_ns)
         elif self.election_is_due(now_ns):
-            self._role.election_timed_out(now_ns, uniform)
-        return self._taken()
+            self._role.on_election_timeout(now_ns, uniform)
+        return self._take_effects()
 
     def campaign(self, now_ns: int) -> list[Effect]:
         """Start an election as soon as no lease forbids it; retry until this member or a newer leader wins."""
         self._role.request_campaign(now_ns)
-        return self._taken()
+        return self._take_effects()
 
     def resign(self, now_ns: int) -> list[Effect]:
         """Give up the leadership, and release the followers from their leases."""
         self._role.resign(now_ns)
-        return self._taken()
+        return self._take_effects()
 
     # Proposals and reads
 
@@ -252,7 +252,7 @@ class Replica:
             self._context.out.append(Lost(ticket, NOT_LEADING))
         else:
             self._role.leadership.propose(ticket, value, size_bytes, now_ns)
-        return self._taken()
+        return self._take_effects()
 
     def read(self, ticket: Any, now_ns: int) -> list[Effect]:
         """Start a linearizable read. A :class:`Ready` or :class:`Lost` effect with ``ticket`` reports the result."""
@@ -260,7 +260,7 @@ class Replica:
             self._context.out.append(Lost(ticket, NOT_LEADING))
         else:
             self._role.leadership.read(ticket, now_ns)
-        return self._taken()
+        return self._take_effects()
 
     def change_members(self, ticket: Any, members: tuple[int, ...], now_ns: int) -> list[Effect]:
         """Propose to add or remove one member. The result is reported with ``ticket``, as for :meth:`propose`."""
@@ -269,15 +269,15 @@ class Replica:
             reason = self._role.leadership.change_members(ticket, members, now_ns)
         if reason:
             self._context.out.append(Lost(ticket, reason))
-        return self._taken()
+        return self._take_effects()
 
     def greet(self, newcomer: int, now_ns: int) -> list[Effect]:
         """At the leader: send a heartbeat to a joining member, so that it fetches the log."""
         if self._role.leadership is not None:
             self._role.leadership.send_heartbeats((newcomer,), now_ns)
-        return self._taken()
+        return self._take_effects()
 
-    def known_by(self, member: int) -> int:
+    def get_progress(self, member: int) -> int:
         """Return the last chosen slot that ``member``, which may still be joining, has reported to this leader."""
         if member == self._context.me:
             return self.chosen
@@ -294,59 +294,59 @@ class Replica:
 
     # Disk
 
-    def durable(self, count: int, now_ns: int) -> list[Effect]:
+    def on_durable(self, count: int, now_ns: int) -> list[Effect]:
         """Handle the disk's confirmation that the first ``count`` records written by this process are durable."""
         context = self._context
         assert count <= context.written, "records are durable that were never written"
         context.durable = max(context.durable, count)
         campaign = self._role.campaign
         if campaign is not None:
-            campaign.own_durable()
+            campaign.on_durable()
             self._role.lead_if_won(now_ns)
         if self._role.leadership is not None:
-            self._role.leadership.own_durable()
+            self._role.leadership.on_durable()
             self._choose(now_ns)
-        return self._taken()
+        return self._take_effects()
 
-    def snapshot_saved(self, snapshot: Snapshot, now_ns: int) -> list[Effect]:
+    def on_snapshot_saved(self, snapshot: Snapshot, now_ns: int) -> list[Effect]:
         """Handle the confirmation that ``snapshot`` is durable, and compact the log.
 
         If the snapshot came from another member, the state machine must already have been restored from it.
         """
-        self._learner.saved(snapshot, now_ns)
-        return self._taken()
+        self._learner.on_snapshot_saved(snapshot, now_ns)
+        return self._take_effects()
 
     # Messages
 
-    def received(self, sender: int, message: Message, now_ns: int) -> list[Effect]:
+    def on_message(self, sender: int, message: Message, now_ns: int) -> list[Effect]:
         """Handle a message from a current or former member."""
         self._handlers[message.__class__](sender, message, now_ns)
-        return self._taken()
+        return self._take_effects()
 
-    def _taken(self) -> list[Effect]:
+    def _take_effects(self) -> list[Effect]:
         out, self._context.out = self._context.out, []
         return out
 
     # Answers to a candidate
 
-    def _pre_voted(self, sender: int, message: PreVoted, now_ns: int) -> None:
+    def _on_pre_voted(self, sender: int, message: PreVoted, now_ns: int) -> None:
         self._context.note_ballot(message.promised)
         campaign = self._role.campaign
         if campaign is not None and campaign.ballot == message.ballot:
             if message.granted:
-                campaign.granted(sender)
+                campaign.on_pre_vote_granted(sender)
             else:
-                campaign.rejected(message.promised)
+                campaign.on_pre_vote_denied(message.promised)
 
-    def _promise(self, sender: int, message: Promise, now_ns: int) -> None:
+    def _on_promise(self, sender: int, message: Promise, now_ns: int) -> None:
         role = self._role
         if role.leadership is not None and role.leadership.ballot == message.ballot:
-            role.leadership.promise_from(sender, message.entries, now_ns)
+            role.leadership.on_promise(sender, message.entries, now_ns)
         elif role.campaign is not None and role.campaign.ballot == message.ballot:
-            role.campaign.promise_from(sender, message.entries)
+            role.campaign.on_promise(sender, message.entries)
             role.lead_if_won(now_ns)
 
-    def _rejected(self, sender: int, message: Rejected, now_ns: int) -> None:
+    def _on_rejected(self, sender: int, message: Rejected, now_ns: int) -> None:
         role = self._role
         self._context.note_ballot(message.promised)
         if role.leadership is not None and role.leadership.ballot == message.ballot:
@@ -354,7 +354,7 @@ class Replica:
         elif role.campaign is not None and role.campaign.ballot == message.ballot:
             role.campaign = None
 
-    def _too_far_behind(self, sender: int, message: TooFarBehind, now_ns: int) -> None:
+    def _on_too_far_behind(self, sender: int, message: TooFarBehind, now_ns: int) -> None:
         role = self._role
         if role.campaign is not None and role.campaign.ballot == message.ballot:
             role.campaign = None
@@ -371,36 +371,36 @@ class Replica:
 
     # Catching up. A leader needs none: its campaign has found everything chosen before.
 
-    def _fetch(self, sender: int, message: Fetch, now_ns: int) -> None:
+    def _on_fetch(self, sender: int, message: Fetch, now_ns: int) -> None:
         self._learner.give(sender, message.first, message.snapshot_index, message.offset)
 
-    def _learn(self, sender: int, message: Learn, now_ns: int) -> None:
+    def _on_learn(self, sender: int, message: Learn, now_ns: int) -> None:
         if self._role.leadership is None:
             self._learner.learn(sender, message, now_ns)
 
-    def _install(self, sender: int, message: Install, now_ns: int) -> None:
+    def _on_install(self, sender: int, message: Install, now_ns: int) -> None:
         if self._role.leadership is None and self._learner.install(sender, message, now_ns):
             self._role.campaign = None
 
     # Answers to a leader
 
-    def _accepted(self, sender: int, message: Accepted, now_ns: int) -> None:
+    def _on_accepted(self, sender: int, message: Accepted, now_ns: int) -> None:
         leadership = self._role.leadership
         if leadership is None or leadership.ballot != message.ballot:
             return
-        leadership.accepted(sender, message.first, message.last)
-        leadership.lease.answered(sender, message.sent_ns)
-        leadership.answered(sender, message.chosen)
+        leadership.on_accepted(sender, message.first, message.last)
+        leadership.lease.record_answer(sender, message.sent_ns)
+        leadership.record_progress(sender, message.chosen)
         self._choose(now_ns)
         leadership.release_reads(now_ns)
 
-    def _heartbeat_seen(self, sender: int, message: HeartbeatSeen, now_ns: int) -> None:
+    def _on_heartbeat_seen(self, sender: int, message: HeartbeatSeen, now_ns: int) -> None:
         leadership = self._role.leadership
         if leadership is None or leadership.ballot != message.ballot:
             return
-        leadership.answered(sender, message.chosen)
+        leadership.record_progress(sender, message.chosen)
         if message.bound:
-            leadership.lease.answered(sender, message.sent_ns)
+            leadership.lease.record_answer(sender, message.sent_ns)
             leadership.release_reads(now_ns)
 
     def _choose(self, now_ns: int) -> None:
@@ -417,7 +417,7 @@ class Replica:
                 self._learner.choose_next(ticket)
                 if slot == leadership.own_noop:
                     leadership.establish()
-            leadership.round_was_chosen(round_, members, now_ns)
+            leadership.on_round_chosen(round_, members, now_ns)
             if not context.is_member:
                 # The leader has removed itself. This heartbeat informs the others, which may elect another leader.
                 leadership.beat(now_ns)
@@ -442,7 +442,7 @@ class Replica:
         leadership = self._role.leadership
         assert leadership is not None, "only a leader sends heartbeats"
         for member in listeners:
-            leadership.lease.answered(member, at_ns)
+            leadership.lease.record_answer(member, at_ns)
         leadership.next_beat_ns = at_ns + self._context.config.heartbeat
 
     def assume_heartbeat(self, at_ns: int) -> None:

@@ -59,7 +59,7 @@ class Role:
             if self.may_campaign:
                 self._start_campaign(now_ns)
 
-    def election_timed_out(self, now_ns: int, uniform: float) -> None:
+    def on_election_timeout(self, now_ns: int, uniform: float) -> None:
         """Start an election with a new random timeout, because the leader was silent for too long."""
         self.timer.draw(uniform, now_ns)
         self._start_campaign(now_ns)
@@ -102,7 +102,7 @@ class Role:
         self.timer.follower_lease.skip_restart_wait()
         self.timer.record_contact(now_ns)
         if ballot.proposer == context.me:
-            self.leadership = Leadership.established_at_start(context, Campaign.won(context, ballot), now_ns)
+            self.leadership = Leadership.create_established(context, Campaign.create_won(context, ballot), now_ns)
 
     def resign(self, now_ns: int) -> None:
         """Give up the leadership, and release the followers from their leases."""
@@ -174,7 +174,7 @@ class Role:
         self.timer.record_contact(now_ns)
         return True
 
-    def leader_resigned(self, sender: int, ballot: Ballot, now_ns: int) -> None:
+    def on_leader_resigned(self, sender: int, ballot: Ballot, now_ns: int) -> None:
         """Handle the resignation of the leader of ``ballot``: release the lease if this member follows it."""
         if sender != self.leader or ballot != self._context.acceptor.promised or self.leadership is not None:
             return

@@ -56,13 +56,13 @@ class Rounds:
         assert not self._open or round_.first == self._open[-1].last + 1, "rounds leave a hole"
         self._open.append(round_)
 
-    def accepted(self, member: int, first: int, last: int) -> None:
+    def on_accepted(self, member: int, first: int, last: int) -> None:
         """Count the vote of ``member``, which has durably accepted the slots ``first`` to ``last``."""
         for round_ in self._open:
             if first <= round_.first and round_.last <= last:
                 round_.accepted |= 1 << member
 
-    def own_durable(self) -> None:
+    def on_durable(self) -> None:
         """Count the leader's own vote for each accept round whose journal record is durable."""
         context = self._context
         for round_ in self._open:

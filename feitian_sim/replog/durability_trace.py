@@ -49,11 +49,11 @@ class DurabilityTrace:
         self._texts = texts
         self._waiting: deque[Record] = deque()
 
-    def written(self, record: Record) -> None:
+    def on_written(self, record: Record) -> None:
         """Track a record that was submitted to the disk and is not durable yet."""
         self._waiting.append(record)
 
-    def durable(self, count: int) -> None:
+    def on_durable(self, count: int) -> None:
         """Emit the facts for the next ``count`` records, which have become durable."""
         for _ in range(count):
             self._emit(self._waiting.popleft())
@@ -68,10 +68,10 @@ class DurabilityTrace:
 
         return ready
 
-    def found_again(self, acceptor: Acceptor) -> None:
+    def on_recovered(self, acceptor: Acceptor) -> None:
         """Emit the journal's content after a restart. It may hold records whose sync was never acknowledged."""
-        self._promised(acceptor.promised)
-        for slot, entry in acceptor.log.accepted_from(acceptor.log.base + 1):
+        self._emit_promise(acceptor.promised)
+        for slot, entry in acceptor.log.list_accepted_from(acceptor.log.base + 1):
             ballot, text = entry.ballot, self._texts.of(entry.value)
             self._sim.emit(ReadAgain(self._group, self._member, slot, ballot.round, ballot.proposer, text))
 
@@ -79,25 +79,25 @@ class DurabilityTrace:
         """Emit the content of a durable record."""
         match record:
             case Promised():
-                self._promised(record.ballot)
+                self._emit_promise(record.ballot)
             case AcceptedSlots():
-                self._accepted(enumerate(record.entries, record.first))
+                self._emit_accepted(enumerate(record.entries, record.first))
             case LearnedSlots():
-                self._learned(enumerate(record.entries, record.first))
+                self._emit_learned(enumerate(record.entries, record.first))
             case Base():
-                self._promised(record.promised)
+                self._emit_promise(record.promised)
                 # Entries up to ``chosen`` may have been learned, and never accepted here under their ballot.
-                self._accepted(entry for entry in record.entries if entry[0] > record.chosen)
-                self._learned(entry for entry in record.entries if entry[0] <= record.chosen)
+                self._emit_accepted(entry for entry in record.entries if entry[0] > record.chosen)
+                self._emit_learned(entry for entry in record.entries if entry[0] <= record.chosen)
 
-    def _promised(self, ballot: Any) -> None:
+    def _emit_promise(self, ballot: Any) -> None:
         self._sim.emit(PromiseDurable(self._group, self._member, ballot.round, ballot.proposer))
 
-    def _accepted(self, entries: Any) -> None:
+    def _emit_accepted(self, entries: Any) -> None:
         for slot, (ballot, value, _) in entries:
             text = self._texts.of(value)
             self._sim.emit(AcceptanceDurable(self._group, self._member, slot, ballot.round, ballot.proposer, text))
 
-    def _learned(self, entries: Any) -> None:
+    def _emit_learned(self, entries: Any) -> None:
         for slot, entry in entries:
             self._sim.emit(LearnedDurable(self._group, self._member, slot, self._texts.of(entry.value)))

@@ -43,7 +43,7 @@ class Agreement(Invariant):
         self._chosen: dict[Slot, tuple[str, int]] = {}
 
     @on("replog.applied")
-    def _applied(self, now_ns: int, fact: facts.Applied) -> None:
+    def _on_applied(self, now_ns: int, fact: facts.Applied) -> None:
         self.evaluated += 1
         value, member = self._chosen.setdefault((fact.group, fact.slot), (fact.value, fact.member))
         if value != fact.value:
@@ -66,7 +66,7 @@ class PromisesAreKept(Invariant):
         self._values: dict[tuple[str, int, int, int], str] = {}
 
     @on("replog.promised")
-    def _promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
+    def _on_promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
         self.evaluated += 1
         ballot, before = (fact.number, fact.proposer), self._ballots.get((fact.group, fact.member), (-1, -1))
         if ballot < before:
@@ -74,7 +74,7 @@ class PromisesAreKept(Invariant):
         self._ballots[fact.group, fact.member] = ballot
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
+    def _on_accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         self.evaluated += 1
         key = (fact.group, fact.slot, fact.number, fact.proposer)
         value = self._values.setdefault(key, fact.value)
@@ -82,7 +82,7 @@ class PromisesAreKept(Invariant):
             self.violate(now_ns, f"slot {fact.slot} of {fact.group} is {value} and {fact.value} under one ballot")
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
+    def _on_blank_start(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._ballots.pop((fact.group, fact.member), None)
 
 
@@ -106,7 +106,7 @@ class LogsSurviveRestarts(Invariant):
         self._read_to: dict[Member, int] = {}
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
+    def _on_accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         member = fact.group, fact.member
         if fact.slot > self._accepted_to.get(member, 0):
             self._accepted_to[member] = fact.slot
@@ -116,11 +116,11 @@ class LogsSurviveRestarts(Invariant):
         self._read_to[fact.group, fact.member] = fact.slot
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
+    def _on_blank_start(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._accepted_to.pop((fact.group, fact.member), None)
 
     @on("replog.member_recovered")
-    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
+    def _on_recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
         self.evaluated += 1
         member = fact.group, fact.member
         has, had = max(fact.index, self._read_to.pop(member, 0)), self._accepted_to.get(member, 0)
@@ -145,19 +145,19 @@ class NothingBelowAPromise(Invariant):
         self._learned: dict[tuple[str, int, int], str] = {}
 
     @on("replog.learned")
-    def _learns(self, now_ns: int, fact: facts.LearnedDurable) -> None:
+    def _on_learned(self, now_ns: int, fact: facts.LearnedDurable) -> None:
         self._learned[fact.group, fact.member, fact.slot] = fact.value
 
     @on("replog.read_again")
-    def _found(self, now_ns: int, fact: facts.ReadAgain) -> None:
+    def _on_entry_found(self, now_ns: int, fact: facts.ReadAgain) -> None:
         self._held[fact.group, fact.member, fact.slot] = (fact.number, fact.proposer)
 
     @on("replog.promised")
-    def _promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
+    def _on_promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
         self._ballots[fact.group, fact.member] = (fact.number, fact.proposer)
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
+    def _on_accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         self.evaluated += 1
         member, slot = (fact.group, fact.member), (fact.group, fact.member, fact.slot)
         ballot = (fact.number, fact.proposer)
@@ -172,7 +172,7 @@ class NothingBelowAPromise(Invariant):
         self._ballots[member] = max(ballot, self._ballots.get(member, ballot))
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
+    def _on_blank_start(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._ballots.pop((fact.group, fact.member), None)
 
 
@@ -189,7 +189,7 @@ class OneLeaderPerBallot(Invariant):
         self._leaders: dict[tuple[str, int], int] = {}
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: facts.LeaderElected) -> None:
+    def _on_elected(self, now_ns: int, fact: facts.LeaderElected) -> None:
         self.evaluated += 1
         leader = self._leaders.setdefault((fact.group, fact.ballot), fact.member)
         if leader != fact.member:
@@ -209,7 +209,7 @@ class AppliedPrefix(Invariant):
         self._last: dict[Member, int] = {}
 
     @on("replog.applied")
-    def _applied(self, now_ns: int, fact: facts.Applied) -> None:
+    def _on_applied(self, now_ns: int, fact: facts.Applied) -> None:
         self.evaluated += 1
         member = (fact.group, fact.member)
         last = self._last.get(member)
@@ -218,15 +218,15 @@ class AppliedPrefix(Invariant):
         self._last[member] = fact.slot
 
     @on("replog.member_recovered")
-    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
+    def _on_recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
         self._last[fact.group, fact.member] = fact.index
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
+    def _on_blank_start(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._last[fact.group, fact.member] = 0
 
     @on("replog.snapshot_saved")
-    def _snapshot(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
+    def _on_snapshot_saved(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
         member = (fact.group, fact.member)
         if fact.installed and fact.index > self._last.get(member, 0):
             self._last[member] = fact.index
@@ -248,18 +248,20 @@ class AcknowledgedIsDurable(KnowsMembers):
         self._holders: dict[Slot, dict[int, None]] = {}
 
     @on("replog.accepted", "replog.learned", "replog.read_again")
-    def _held(self, now_ns: int, fact: facts.AcceptanceDurable | facts.LearnedDurable | facts.ReadAgain) -> None:
+    def _on_entry_durable(
+        self, now_ns: int, fact: facts.AcceptanceDurable | facts.LearnedDurable | facts.ReadAgain
+    ) -> None:
         self._holders.setdefault((fact.group, fact.slot), {})[fact.member] = None
 
     @on("replog.snapshot_saved")
-    def _snapshot(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
+    def _on_snapshot_saved(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
         # A member with the snapshot holds all slots that the snapshot covers.
         for (group, slot), holders in self._holders.items():
             if group == fact.group and slot <= fact.index:
                 holders[fact.member] = None
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: _Operation) -> None:
+    def _on_answered(self, now_ns: int, fact: _Operation) -> None:
         if fact.error or fact.op not in ("create", "put", "delete", "multi"):
             return
         self.evaluated += 1

@@ -36,7 +36,7 @@ from feitian_sim.paxos import (
     Snapshot,
     TakeSnapshot,
     Write,
-    founding_record,
+    create_first_record,
 )
 from feitian_sim.paxos.log_entries import Ballot
 from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, HeartbeatSeen, Install, Learn, Resigned
@@ -189,7 +189,9 @@ class ReplicatedLog:
         self._on_newcomer_answer: Callable[[], object] | None = None
         # The effects that are being executed now.
         self._effects: list[Effect] | None = None
-        self._store = StableStore(sim, owner, disk, f"{group.name}/{me}", self._durable, self._synced, nvram=config.nvram)
+        self._store = StableStore(
+            sim, owner, disk, f"{group.name}/{me}", self._on_records_durable, self._on_synced, nvram=config.nvram
+        )
         if group.vacancy is None:
             group.vacancy = Vacancy(sim, group.name, LeaderAbsent)
             group.declare_quorums(sim, group.members)
@@ -201,9 +203,9 @@ class ReplicatedLog:
         sim.trace(GroupBootstrapped, group.name, len(group.members))
         for message in MESSAGES:
             endpoint.subscribe(message, self._on_message, _MEMBERS)
-        owner.on_death(self._died)
+        owner.on_death(self._on_death)
         datacenter.on_change(self._review, owner)
-        self._clock.on_change(owner, self._clock_changed)
+        self._clock.on_change(owner, self._on_clock_changed)
         self._start_replica(newcomer)
 
     # Start and recovery
@@ -215,12 +217,12 @@ class ReplicatedLog:
             group.founders[self.me] = None
         blank = self._store.was_damaged or (self._store.is_empty and not newcomer and not founding)
         if founding:
-            self._store.found((founding_record(group.members, group.first_leader),))
+            self._store.preload((create_first_record(group.members, group.first_leader),))
         elif newcomer and self._store.is_empty and not blank:
-            self._store.found((founding_record(()),))
+            self._store.preload((create_first_record(()),))
         if blank:
             self._sim.emit(MemberBlank(group.name, self.me, self.machine.name))
-        records, snapshot = self._store.kept()
+        records, snapshot = self._store.read_durable_state()
         self.replica = Replica(
             self.me,
             self.config,
@@ -247,7 +249,7 @@ class ReplicatedLog:
 
     def _replay(self, since_ns: int) -> None:
         if self._trace is not None:
-            self._trace.found_again(self.replica.acceptor)
+            self._trace.on_recovered(self.replica.acceptor)
         commands = self.replica.chosen - self.replica.base
         snapshot = self._store.snapshot
         objects = snapshot.object_count if snapshot is not None else self.state.object_count
@@ -267,9 +269,9 @@ class ReplicatedLog:
         self._execute(self.replica.start(self._clock.monotonic_ns, self._elections.uniform()))
         self._review_group()
 
-    def _died(self) -> None:
+    def _on_death(self) -> None:
         self._sim.unfinished.end(self._loading)
-        self._vacancy.left(self)
+        self._vacancy.on_leader_lost(self)
         if self._group.running.get(self.me) is self:
             del self._group.running[self.me]
             self._resume_heartbeats()
@@ -412,7 +414,7 @@ class ReplicatedLog:
             replica.members,
             leaving,
             joining,
-            joining is None or replica.known_by(joining) >= self._newcomer[1],
+            joining is None or replica.get_progress(joining) >= self._newcomer[1],
             lambda members: replica.is_held_by(members, now_ns),
         )
 
@@ -464,7 +466,7 @@ class ReplicatedLog:
         leader = None if self.config.pre_vote else self._leader()
         now_ns = self._clock.monotonic_ns
         before = self.replica.ballot
-        effects = self.replica.received(sender, message, now_ns)
+        effects = self.replica.on_message(sender, message, now_ns)
         promised = self.replica.ballot
         # One draw for each ballot, not for each heartbeat, so that elision does not change the draws.
         if promised != before and promised.proposer != self.me:
@@ -476,18 +478,18 @@ class ReplicatedLog:
         if self._on_newcomer_answer is not None and sender == self._newcomer[0] and type(message) is HeartbeatSeen:
             self._on_newcomer_answer()
 
-    def _durable(self, count: int) -> None:
+    def _on_records_durable(self, count: int) -> None:
         held, self._held = self._held, []
         for send in held:
             if send.after <= count:
                 self._transport.send(self._group.addresses[send.to], send.message)
             else:
                 self._held.append(send)
-        self._execute(self.replica.durable(count, self._clock.monotonic_ns))
+        self._execute(self.replica.on_durable(count, self._clock.monotonic_ns))
 
-    def _synced(self, records: int, since_ns: int) -> None:
+    def _on_synced(self, records: int, since_ns: int) -> None:
         if self._trace is not None:
-            self._trace.durable(records)
+            self._trace.on_durable(records)
         self._sim.trace(BatchDurable, self._group.name, self.me, records, self._sim.now - since_ns)
 
     # Effects
@@ -516,7 +518,7 @@ class ReplicatedLog:
             elif kind is Write:
                 self._store.write(effect.record)  # type: ignore[union-attr, arg-type]
                 if self._trace is not None:
-                    self._trace.written(effect.record)  # type: ignore[union-attr, arg-type]
+                    self._trace.on_written(effect.record)  # type: ignore[union-attr, arg-type]
             else:
                 self._execute_rarely(effect)
             if not self._owner.alive:
@@ -537,7 +539,7 @@ class ReplicatedLog:
             case Elected():
                 self._sim.emit(LeaderElected(self._group.name, self.me, effect.ballot.number))
                 self._sim.trace(ProcessChanged, self._group.addresses[self.me], "becomes the leader")
-                self._vacancy.taken(self)
+                self._vacancy.on_elected(self)
                 self._elision.start_term(self)
                 for lead in self.on_lead:
                     lead(effect.ballot.number)
@@ -545,16 +547,16 @@ class ReplicatedLog:
                 # The followers assume heartbeats that no leader sends any more.
                 self._resume_heartbeats()
                 self._sim.emit(LeaderDeposed(self._group.name, self.me, effect.ballot.number))
-                self._vacancy.left(self)
+                self._vacancy.on_leader_lost(self)
                 for follow in self.on_follow:
                     follow()
             case TakeSnapshot():
                 image, size_bytes = self.state.image()
                 snapshot = Snapshot(effect.index, effect.members, image, size_bytes, object_count=self.state.object_count)
-                self._store.save(snapshot, self._saved)
+                self._store.save(snapshot, self._on_snapshot_saved)
             case Restore():
                 cost_ns = effect.snapshot.object_count * self.config.load_cpu
-                self._cpu.submit(cost_ns, self._owner, self._store.save, effect.snapshot, self._installed)
+                self._cpu.submit(cost_ns, self._owner, self._store.save, effect.snapshot, self._on_snapshot_installed)
             case Cut():
                 self._store.cut_before(effect.record)
 
@@ -574,30 +576,30 @@ class ReplicatedLog:
         if ticket is not None:
             ticket[0](result)
 
-    def _saved(self, snapshot: Snapshot) -> None:
+    def _on_snapshot_saved(self, snapshot: Snapshot) -> None:
         self._sim.emit(SnapshotSaved(self._group.name, self.me, snapshot.index, snapshot.size_bytes, False))
-        self._execute(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
+        self._execute(self.replica.on_snapshot_saved(snapshot, self._clock.monotonic_ns))
 
-    def _installed(self, snapshot: Snapshot) -> None:
+    def _on_snapshot_installed(self, snapshot: Snapshot) -> None:
         if snapshot.index > self.replica.chosen:
             self.state.restore(snapshot.image)
         self._sim.emit(SnapshotSaved(self._group.name, self.me, snapshot.index, snapshot.size_bytes, True))
         self._catch_up.record_snapshot(snapshot.size_bytes)
         members = self.replica.members
-        self._execute(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
+        self._execute(self.replica.on_snapshot_saved(snapshot, self._clock.monotonic_ns))
         if self.replica.members != members:
             for changed in self.on_members:
                 changed()
 
     # Timers
 
-    def _woken(self) -> None:
+    def _on_timer(self) -> None:
         self._timer = None
         if self._elision.is_active:
             return
         now_ns = self._clock.monotonic_ns
         uniform = self._elections.uniform() if self.replica.election_is_due(now_ns) else 0.5
-        self._execute(self.replica.woken(now_ns, uniform))
+        self._execute(self.replica.on_timer(now_ns, uniform))
 
     def _arm(self) -> None:
         """Set the timer for the time at which the replica must be woken."""
@@ -619,7 +621,7 @@ class ReplicatedLog:
                 return
             self._timer.cancel()
         self._timer_due_ns = due_ns
-        self._timer = self._clock.timer(self._owner, due_ns, self._woken)
+        self._timer = self._clock.timer(self._owner, due_ns, self._on_timer)
 
     def _arm_announcement(self) -> None:
         """Set the timer for announcing chosen slots to the followers, since elided heartbeats announce nothing."""
@@ -659,7 +661,7 @@ class ReplicatedLog:
         else:
             self._arm_answer_timer()
 
-    def _clock_changed(self) -> None:
+    def _on_clock_changed(self) -> None:
         """Reset the timers after the machine's clock has changed."""
         for timer in (self._timer, self._answer_timer):
             if timer is not None:

@@ -68,7 +68,7 @@ class StableStore:
         #: Number of records of this incarnation, and how many of them are durable.
         self.written = 0
         self.durable = 0
-        #: The newest snapshot found by :meth:`kept`.
+        #: The newest snapshot found by :meth:`read_durable_state`.
         self.snapshot: Snapshot | None = None
         #: Whether durable data could not be read, so that this member must not vote any more.
         self.was_damaged = self._journal.is_damaged or self._snapshots.is_damaged
@@ -90,12 +90,12 @@ class StableStore:
         """Whether the disk holds nothing: it is new or was lost."""
         return not self._journal.count and not self._snapshots.count
 
-    def found(self, records: tuple[Record, ...]) -> None:
+    def preload(self, records: tuple[Record, ...]) -> None:
         """Write the initial journal records of a newly created member."""
-        self._journal.found(records)
+        self._journal.preload(records)
         self._before = self._journal.appended_count
 
-    def kept(self) -> tuple[list[Any], Snapshot | None]:
+    def read_durable_state(self) -> tuple[list[Any], Snapshot | None]:
         """Return the records and the newest snapshot that are on the disk at a restart."""
         snapshots: list[Any] = self._snapshots.records()
         self.snapshot = max(snapshots, key=lambda snapshot: snapshot.index) if snapshots else None
@@ -119,9 +119,9 @@ class StableStore:
             return
         self._syncing = True
         self._since_ns = self._sim.now
-        self._journal.sync(self._owner, self._synced, self.written)
+        self._journal.sync(self._owner, self._on_synced, self.written)
 
-    def _synced(self, covered: int) -> None:
+    def _on_synced(self, covered: int) -> None:
         fresh = covered - self.durable
         self.durable = covered
         self._syncing = False
@@ -165,11 +165,11 @@ class StableStore:
         except DiskRejected:
             self.disk.stop(self._owner, "write")
             return
-        self._snapshots.sync(self._owner, self._saved, snapshot, on_saved)
+        self._snapshots.sync(self._owner, self._on_snapshot_saved, snapshot, on_saved)
         if self._saving:
             self._write_snapshot()
 
-    def _saved(self, snapshot: Snapshot, on_saved: Callable[[Snapshot], object]) -> None:
+    def _on_snapshot_saved(self, snapshot: Snapshot, on_saved: Callable[[Snapshot], object]) -> None:
         kept: list[Any] = self._snapshots.records()
         if snapshot in kept:
             self._snapshots.cut(kept.index(snapshot))

@@ -27,13 +27,13 @@ class Vacancy:
         self._number: int | None = None
         self._start()
 
-    def taken(self, holder: object) -> None:
+    def on_elected(self, holder: object) -> None:
         """Record that ``holder`` was elected leader, which ends the leaderless period."""
         self._end(elected=True)
         self.holder = holder
         self._had_leader = True
 
-    def left(self, holder: object) -> None:
+    def on_leader_lost(self, holder: object) -> None:
         """Start a leaderless period because ``holder`` died or was deposed, unless it already has a successor."""
         if holder is self.holder:
             self.holder = None

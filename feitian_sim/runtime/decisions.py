@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.kernel.number_format import counted, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import format_quantity, format_seconds, pluralize
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,9 +67,9 @@ def describe_log_catch_ups(group: str, tables: Tables) -> Iterator[str]:
     """Yield the sentences about the followers of the replicated log ``group``."""
     finished = []
     for fact in iterate_facts(tables, "replog.caught_up", group=group):
-        amount = counted(fact.slots, "slot")
+        amount = pluralize(fact.slots, "slot")
         if fact.snapshots:
-            amount += f", {format_quantity(fact.snapshot_bytes, 'B')} in {counted(fact.snapshots, 'snapshot')}"
+            amount += f", {format_quantity(fact.snapshot_bytes, 'B')} in {pluralize(fact.snapshots, 'snapshot')}"
         catch_up = CatchUp(
             follower=f"follower {fact.machine}",
             start_s=fact.start_s,

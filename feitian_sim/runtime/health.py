@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.kernel import SECOND, Stalled
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_degraded, create_warning
-from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.kernel.number_format import format_seconds, pluralize
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import Subsystem, every_server
 
@@ -107,7 +107,7 @@ def diagnose_conditions(conditions: Iterable[tuple[str, Condition]]) -> Iterator
 def diagnose_loss(run: MeasuredRun, metric: str, system: str, noun: str) -> Iterator[Diagnostic]:
     """Yield a diagnostic if ``metric``, which counts what ``system`` has lost, is above zero."""
     if count := round(run.value(metric)):
-        yield create_degraded("data-lost", f"{system} lost {counted(count, noun)}", subject=metric, weight=LOSS_WEIGHT)
+        yield create_degraded("data-lost", f"{system} lost {pluralize(count, noun)}", subject=metric, weight=LOSS_WEIGHT)
 
 
 def diagnose_stalls(run: MeasuredRun, stalls: Iterable[Stalled]) -> Iterator[Diagnostic]:

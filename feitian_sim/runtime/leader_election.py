@@ -43,7 +43,7 @@ class Candidacy:
         self._election = election
         self._on_elected = on_elected
         self._on_deposed = on_deposed
-        owner.on_death(lambda: election.vacancy.left(self))
+        owner.on_death(lambda: election.vacancy.on_leader_lost(self))
         self._join()
 
     def _join(self) -> None:
@@ -59,11 +59,11 @@ class Candidacy:
     def _elected(self, _: int) -> None:
         # A paused predecessor has not yet learned that it is deposed.
         vacancy = self._election.vacancy
-        vacancy.left(vacancy.holder)
+        vacancy.on_leader_lost(vacancy.holder)
         self._on_elected()
 
     def _deposed(self) -> None:
-        self._election.vacancy.left(self)
+        self._election.vacancy.on_leader_lost(self)
         self._on_deposed()
 
     def _session_expired(self) -> None:
@@ -94,7 +94,7 @@ class Candidacy:
 
     def announce(self) -> None:
         """Register the leader's address in Nuwa, so that clients can find it. This ends the leaderless time."""
-        self._election.vacancy.taken(self)
+        self._election.vacancy.on_elected(self)
         self._registration.register()
 
     def preload_registration(self) -> None:
@@ -209,7 +209,7 @@ class LeaderElection:
                 candidacy.preload_registration()
                 self._first_addresses = (endpoint.address,)
             candidacy.candidate.preload_campaign(path, "")
-            self.vacancy.taken(candidacy)
+            self.vacancy.on_elected(candidacy)
         else:
             candidacy.candidate.preload_campaign(path, self._candidacies[-1].candidate.path)
         self._candidacies.append(candidacy)

@@ -59,7 +59,7 @@ class LeaderFinder:
         old, self.address = self.address, address
         for pending in list(self._endpoint.calls.values()):
             if pending.address == old:
-                self._endpoint.ended(pending.number, CallError("reset", old, "the master has moved"))
+                self._endpoint.fail_call(pending.number, CallError("reset", old, "the master has moved"))
         if not address:
             return
         waiting, self._waiting = self._waiting, []
@@ -70,4 +70,4 @@ class LeaderFinder:
 
     def at_next_move(self, callback: Callable[[], object]) -> None:
         """Call ``callback()`` once, when another leader is reported."""
-        self._waiting.append(self._endpoint.sim.queued(callback))
+        self._waiting.append(self._endpoint.sim.mark_queued(callback))

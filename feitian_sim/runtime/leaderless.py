@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import Interval, lengths, merged
+from feitian_sim.kernel.measures.intervals import Interval, lengths, merge_intervals
 from feitian_sim.kernel.measures.metric import Durations, Metric, Tables, list_failovers
 from feitian_sim.nuwa.facts import ServiceLeaderless
 from feitian_sim.replog.facts import LeaderAbsent, LeaderElected
@@ -35,7 +35,7 @@ class Leadership:
             intervals += list_vacancies(tables, ServiceLeaderless.kind, "service", service)
             if self.term_facts is not None:
                 intervals += list_failovers(*self.term_facts, tables, service)
-        return merged(intervals)
+        return merge_intervals(intervals)
 
     def list_periods(self, tables: Tables) -> list[Period]:
         """Return the leaderless intervals as periods of the timeline."""

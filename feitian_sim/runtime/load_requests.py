@@ -16,7 +16,7 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import Columns, among, blocks, peek, row_count, select
 from feitian_sim.kernel.measures.intervals import longest_pause
 from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.kernel.measures.request_latency import dropped_in_flight, loads_of
+from feitian_sim.kernel.measures.request_latency import collect_in_flight_drops, loads_of
 from feitian_sim.kernel.measures.shortfall import mark_shortened
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
@@ -130,7 +130,7 @@ class LoadRequests:
                 ops.append(partial(_read_ops, ended))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
-        if dropped := rows(dropped_in_flight(tables), load=load):
+        if dropped := rows(collect_in_flight_drops(tables), load=load):
             parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
             ops.append(partial(np.full, len(parts[-1][0]), "", dtype=object))
             if "spread_s" in dropped:
@@ -271,7 +271,7 @@ class LoadRequests:
         closed_count = int(np.sum(is_recurring & self.tables.are_closed(self.load[in_flight])))
         found = Durations(ended, waiting[~is_recurring], waiting[is_recurring], closed_count=closed_count)
         found = mark_shortened(found, self.tables, self.end_s[chosen & self.answered])
-        return found.repeated(self.weights(chosen & self.answered)).with_failures(
+        return found.repeat(self.weights(chosen & self.answered)).with_failures(
             self.lasted_s(failed), self.weights(failed)
         )
 

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.settings.types import parsed_default
+from feitian_sim.kernel.settings.types import parse_default
 from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
 
 _Context = TypeVar("_Context")
@@ -67,7 +67,7 @@ def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
         if value is not None:
             yield from ((*path, *below) for below in changed_keys(value, rest))
     elif value != field.default:  # Most defaults need not be parsed.
-        yield from _differences(path, value, parsed_default(type(model), name))
+        yield from _differences(path, value, parse_default(type(model), name))
 
 
 def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:

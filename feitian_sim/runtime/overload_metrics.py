@@ -83,7 +83,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
         # Less two standard errors, if the baseline is so short that they exceed the margin.
         expected = min(_RECOVERED, 1 - 2 / np.sqrt(baseline)) * before_per_s * (grid_s - until_s)
     else:
-        usual = Durations(requests.lasted_s(before & answered)).repeated(requests.weights(before & answered))
+        usual = Durations(requests.lasted_s(before & answered)).repeat(requests.weights(before & answered))
         due_s = np.minimum(end_s, start_s + usual.quantile(0.99))
         expected = _RECOVERED * baseline / requests.count(before) * by_then(due_s, due_s > until_s)
     served = by_then(end_s, answered)

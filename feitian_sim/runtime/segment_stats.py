@@ -180,7 +180,7 @@ def _has_backlog(requests: LoadRequests, chosen: Column) -> bool:
         return False
     answered = chosen & requests.answered
     sample = Durations(requests.lasted_s(answered), recurring=requests.lasted_s(chosen & requests.in_flight))
-    return sample.repeated(requests.weights(answered)).has_backlog
+    return sample.repeat(requests.weights(answered)).has_backlog
 
 
 def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> WindowStats:

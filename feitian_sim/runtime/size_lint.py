@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import format_size, rounded_size
+from feitian_sim.kernel.units import format_rounded_size, format_size
 from feitian_sim.runtime.lint import KeyPath, LintContext
 
 #: A distribution gets a warning if at least this share of its draws is too large. Source: own assumption.
@@ -60,5 +60,5 @@ def message_limit(
     """Return the size limit for data that must fit into one message."""
     largest = scenario.kuafu.max_message_size
     header = f" and a header of {header_bytes}B" if header_bytes else ""
-    reason = f"it{header} must fit into one message, and kuafu.max_message_size is {rounded_size(largest)}"
+    reason = f"it{header} must fit into one message, and kuafu.max_message_size is {format_rounded_size(largest)}"
     return SizeLimit(path, what, size, largest - header_bytes, reason)

@@ -63,7 +63,7 @@ def _find_initial_capacity_bytes(scenario: Scenario) -> int:
     cluster = scenario.cluster
     if not machines_added_later(scenario):
         return cluster.capacity_bytes
-    capacities = {name: kind.machine.capacity_bytes for name, kind in cluster.inventory.named()}
+    capacities = {name: kind.machine.capacity_bytes for name, kind in cluster.inventory.list_servers()}
     is_random = any(operation.target.mode != "all" for operation in scenario.operations)
     absent_bytes = set()
     for run in range(_DRAWS if is_random else 1):

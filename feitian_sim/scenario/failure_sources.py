@@ -161,7 +161,7 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
         if fault.kind in _DAMAGING:
             return replace(source, effect="damage")
         return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in injections]))
-    usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
+    usual_ns = horizon_ns if fault.lasting is None else fault.lasting.compute_mean()
     down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in injections])
     return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
 
@@ -176,7 +176,7 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
     never = np.full(QUANTILES, np.inf)
     times_ns: Floats = never if fault.replace_after is None else fault.replace_after.quantiles(middles(TAILED))
     if any(time_ns is not None for time_ns in traced_ns):
-        usual_ns = np.inf if fault.replace_after is None else fault.replace_after.expected()
+        usual_ns = np.inf if fault.replace_after is None else fault.replace_after.compute_mean()
         ordered_ns = np.sort([usual_ns if time_ns is None else time_ns for time_ns in traced_ns])
         times_ns = ordered_ns[(middles(TAILED) * len(ordered_ns)).astype(np.int64)]
     return times_ns / SECOND
@@ -299,8 +299,8 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     step_ns = horizon_ns / _STEPS
     if isinstance(lifetime, Constant):
         return None
-    if isinstance(lifetime, Exponential) or lifetime.expected() < 16 * step_ns:
-        return in_bins_ns / float(lifetime.expected())
+    if isinstance(lifetime, Exponential) or lifetime.compute_mean() < 16 * step_ns:
+        return in_bins_ns / float(lifetime.compute_mean())
     ends_ns: Floats = np.arange(_STEPS + 1, dtype=np.float64) * step_ns
     again, first = _ending(lifetime, ends_ns), _ending(lifetime, fault.age + ends_ns)
     if first.max() > _IN_STEP:

@@ -87,7 +87,7 @@ def bare_machines(scenario: Scenario) -> tuple[str, ...]:
 def _layout(scenario: Scenario, later: tuple[str, ...] = ()) -> Layout:
     by_rack: dict[str, list[str]] = {rack: [] for rack in scenario.cluster.rack_names}
     diskless = []
-    for name, kind in scenario.cluster.inventory.named():
+    for name, kind in scenario.cluster.inventory.list_servers():
         by_rack[rack_of(name)].append(name)
         if not kind.machine.disk_count:
             diskless.append(name)

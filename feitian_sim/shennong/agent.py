@@ -63,8 +63,8 @@ class AgentServer:
         self.heartbeats: Heartbeats | None = None
         self.process = parts.process(machine, AGENT_ROLE, AGENT_PORT)
         self.process.on_start.append(self._start)
-        self.process.serve(SubscriptionList, self._ordered, MAY_NOTIFY)
-        self.process.serve(Event, self._event, MAY_NOTIFY)
+        self.process.serve(SubscriptionList, self._on_subscriptions, MAY_NOTIFY)
+        self.process.serve(Event, self._on_event, MAY_NOTIFY)
         self.daemon = self.process.daemon
         #: Made when all processes of the machine are hosted there.
         self.inspector: Inspector
@@ -109,7 +109,7 @@ class AgentServer:
 
     # Subscriptions
 
-    def _ordered(self, call: IncomingCall) -> None:
+    def _on_subscriptions(self, call: IncomingCall) -> None:
         self.take(call.message)
         call.reply(Taken())
 
@@ -125,15 +125,15 @@ class AgentServer:
                 del self._feeds[name]
         for name, subscription in wanted.items():
             if name not in self._feeds:
-                self._feeds[name] = self._feed(subscription)
+                self._feeds[name] = self._create_feed(subscription)
         metrics = dict.fromkeys(wanted.metric for feed in self._feeds.values() for wanted in feed.subscription.wanted)
-        self._readers = {metric: self._readers.get(metric) or self.inspector.reader(metric) for metric in metrics}
+        self._readers = {metric: self._readers.get(metric) or self.inspector.create_reader(metric) for metric in metrics}
         if self.sim.facts.wants(Followed):
             names = ",".join(feed.subscription.name for feed in self._feeds.values())
             self.sim.emit(Followed(self.machine.name, self.incarnation, update.epoch, update.version, names))
         return True
 
-    def _feed(self, subscription: Subscription) -> Feed:
+    def _create_feed(self, subscription: Subscription) -> Feed:
         places = []
         for wanted in subscription.wanted:
             names = self.inspector.subjects(wanted.metric)
@@ -159,7 +159,7 @@ class AgentServer:
         reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
         notes = []
         for name, feed in self._feeds.items():
-            values = feed.samples(reading, interval)
+            values = feed.add_reading(reading, interval)
             if values:
                 number = self._sent[name] = self._sent.get(name, 0) + 1
                 clock_ns = self.machine.clock.wall_ns
@@ -180,14 +180,14 @@ class AgentServer:
         """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
         account = self.machine.account
         assert account is not None, "machines that are watched keep accounts"
-        account.did(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
+        account.charge_work(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
 
     def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
         """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
         self._costs.cpu_ns += cpu_ns
         sizes = [wire_bytes(samples) for _, samples in notes]
         for (_, samples), size_bytes in zip(notes, sizes, strict=True):
-            self._costs.sent(len(samples.values), size_bytes)
+            self._costs.record_sent(len(samples.values), size_bytes)
         if self.sim.facts.wants(SamplesSent):
             for _, samples in notes:
                 self.sim.emit(SamplesSent(self.machine.name, self.incarnation, samples.subscription, samples.number))
@@ -195,21 +195,21 @@ class AgentServer:
 
     # Events
 
-    def _event(self, call: IncomingCall) -> None:
+    def _on_event(self, call: IncomingCall) -> None:
         """Forward an event from a local process to the subscribers whose patterns match its name."""
         event: Event = call.message
         for feed in self._feeds.values():
             if any(fnmatchcase(event.name, pattern) for pattern in feed.subscription.events):
-                self._pass_on(feed, event)
+                self._forward(feed, event)
         call.reply(Taken())
 
-    def _pass_on(self, feed: Feed, event: Event) -> None:
+    def _forward(self, feed: Feed, event: Event) -> None:
         notify = partial(self.process.endpoint.call, feed.subscription.address, event, CALL_NS)
         follows = partial(getattr, feed, "is_followed")
         send_until_answered(self.process.owner, notify, SECOND, is_needed=follows, longest_pause_ns=_LONGEST_PAUSE_NS)
 
 
-def reporting_of(agents: Sequence[AgentServer]) -> Reporting:
+def build_reporting(agents: Sequence[AgentServer]) -> Reporting:
     """Build the registry of the entities (machines, disks, processes) that these agents monitor."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]

@@ -22,8 +22,8 @@ import numpy.typing as npt
 from feitian_sim.kernel import record
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.plugin_errors import invalid_result
-from feitian_sim.shennong.rules.peer_groups import numbered
-from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleOptions, Seen, Subjects, grown
+from feitian_sim.shennong.rules.peer_groups import number_keys
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleOptions, Seen, Subjects, pad_rows
 
 Bools = npt.NDArray[np.bool_]
 State = Literal["pending", "firing", "resolved"]
@@ -67,7 +67,7 @@ class AlarmEvaluator(Component):
     def __init__(self, rules: Sequence[Rule], kept: Iterable[Alarm] = ()) -> None:
         kept = tuple(kept)
         self._names = [rule.name for rule in rules]
-        self._silencers = silencers(rules)
+        self._silencers = map_inhibitors(rules)
         by_name = {rule.name: rule for rule in rules}
         # Rules that inhibit others are evaluated before them.
         self._alarms = {
@@ -78,7 +78,7 @@ class AlarmEvaluator(Component):
     @property
     def firing(self) -> tuple[Alarm, ...]:
         """The firing alarms, ordered by rule and then by monitored entity."""
-        return tuple(alarm for name in self._names for alarm in self._alarms[name].firing())
+        return tuple(alarm for name in self._names for alarm in self._alarms[name].iter_firing())
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> list[Alarm]:
         """Evaluate each rule on its samples; returns the alarms that just fired or resolved, by rule and subject."""
@@ -101,10 +101,10 @@ class AlarmEvaluator(Component):
 
     def list_silenced(self, name: str) -> Set[str]:
         """Return the set of subjects, machines, racks and roles for which the rule ``name`` may not fire now."""
-        return {alarm.subject for other in self._silencers[name] for alarm in self._alarms[other].firing()}
+        return {alarm.subject for other in self._silencers[name] for alarm in self._alarms[other].iter_firing()}
 
 
-def silencers(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
+def map_inhibitors(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
     """For each rule, the rules that inhibit it."""
     rules = tuple(rules)
     return {rule.name: [other.name for other in rules if rule.name in other.inhibits] for rule in rules}
@@ -133,9 +133,9 @@ class _RuleAlarms:
         self._fired_ns: Ints = np.zeros(0, dtype=np.int64)
         self._values: Floats = np.zeros(0)
 
-    def firing(self) -> Iterator[Alarm]:
+    def iter_firing(self) -> Iterator[Alarm]:
         """The alarms that fire."""
-        yield from (self._alarm(row, "firing") for row in np.flatnonzero(self._fired_ns != _NEVER).tolist())
+        yield from (self._build_alarm(row, "firing") for row in np.flatnonzero(self._fired_ns != _NEVER).tolist())
         yield from self._kept.values()
 
     def evaluate(
@@ -146,9 +146,9 @@ class _RuleAlarms:
         Alarms are inhibited for the components listed in ``silenced`` and for everything within them.
         """
         if seen.subjects is not self._subjects:
-            self._add(seen.subjects, now_ns)
+            self._add_subjects(seen.subjects, now_ns)
         scores = adjust(self._rule.name, seen, self._evaluator.scores(seen))
-        holds, values, is_reported = self._conditions(scores, now_ns)
+        holds, values, is_reported = self._update_conditions(scores, now_ns)
         starts, fires = holds & (self._since_ns == _NEVER), self._fired_ns != _NEVER
         self._since_ns[starts] = now_ns
         self._values[starts] = values[starts]
@@ -156,16 +156,16 @@ class _RuleAlarms:
         changed = []
         for row in np.flatnonzero(is_ready | (fires & ~holds)).tolist():
             if not holds[row]:
-                changed.append(self._alarm(row, "resolved"))
+                changed.append(self._build_alarm(row, "resolved"))
             elif silenced.isdisjoint(self._within[row]):
                 self._fired_ns[row] = now_ns
-                changed.append(self._alarm(row, "firing"))
+                changed.append(self._build_alarm(row, "firing"))
             else:
                 self._since_ns[row] = now_ns
         self._since_ns[~holds] = self._fired_ns[~holds] = _NEVER
-        return changed + self._forgotten(now_ns)
+        return changed + self._resolve_missing(now_ns)
 
-    def _conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
+    def _update_conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
         """Return three per-alarm arrays: whether the condition holds, its value, and whether a score exists."""
         is_scored = ~np.isnan(scores)
         limit = np.where(self._fired_ns[self._alarm_of] != _NEVER, self._clear, self._limit)
@@ -178,26 +178,26 @@ class _RuleAlarms:
         shares = np.bincount(self._alarm_of, self._inside, count) / np.bincount(self._alarm_of, minlength=count)
         return shares >= self._rule.share, shares, np.bincount(self._alarm_of, is_scored, count) > 0
 
-    def _add(self, subjects: Subjects, now_ns: int) -> None:
+    def _add_subjects(self, subjects: Subjects, now_ns: int) -> None:
         """Add rows for newly monitored entities, and attach the alarms inherited for them."""
         self._subjects = subjects
         if self._first_ns == _NEVER:
             self._first_ns = now_ns
         members, alarms = len(self._inside), len(self._within)
         parts = zip(*(getattr(subjects, column) for column in _PARTS[self._rule.group]), strict=True)
-        self._within, self._alarm_of = numbered(parts)
-        self._inside = grown(self._inside, len(subjects), False)
-        self._scored_ns = grown(self._scored_ns, len(subjects), now_ns)
-        self._since_ns = grown(self._since_ns, len(self._within), _NEVER)
-        self._fired_ns = grown(self._fired_ns, len(self._within), _NEVER)
-        self._values = grown(self._values, len(self._within), 0.0)
+        self._within, self._alarm_of = number_keys(parts)
+        self._inside = pad_rows(self._inside, len(subjects), False)
+        self._scored_ns = pad_rows(self._scored_ns, len(subjects), now_ns)
+        self._since_ns = pad_rows(self._since_ns, len(self._within), _NEVER)
+        self._fired_ns = pad_rows(self._fired_ns, len(self._within), _NEVER)
+        self._values = pad_rows(self._values, len(self._within), 0.0)
         for row in range(alarms, len(self._within)) if self._kept else ():
             alarm = self._kept.pop(self._within[row][0], None)
             if alarm is not None:
                 self._since_ns[row], self._fired_ns[row], self._values[row] = alarm.since_ns, alarm.fired_ns, alarm.value
                 self._inside[members:] |= self._alarm_of[members:] == row
 
-    def _forgotten(self, now_ns: int) -> list[Alarm]:
+    def _resolve_missing(self, now_ns: int) -> list[Alarm]:
         """Resolve inherited alarms whose monitored entity has not appeared within ``stale_after``."""
         if not self._kept or now_ns - self._first_ns < self._rule.stale_after:
             return []
@@ -207,7 +207,7 @@ class _RuleAlarms:
             for alarm in kept.values()
         ]
 
-    def _alarm(self, row: int, state: State) -> Alarm:
+    def _build_alarm(self, row: int, state: State) -> Alarm:
         fired_ns = max(int(self._fired_ns[row]), 0)
         since_ns, value = int(self._since_ns[row]), float(self._values[row])
         return Alarm(self._rule.name, self._within[row][0], state, since_ns, fired_ns, value)

@@ -67,7 +67,7 @@ class Analysis:
         self.settling: Timer | None = None
         self._changed = changed
 
-    def event(self, event: Event) -> None:
+    def on_event(self, event: Event) -> None:
         """Update the set of firing alarms from a fired or resolved event."""
         if event.name == FIRED:
             self.alarms[event.text, event.subject] = Alarm(event.text, event.subject, "firing", 0, 0, 0.0)
@@ -134,7 +134,7 @@ class AnalysisServer(Subscriber[Analysis]):
 
     def start(self) -> Analysis:
         """Start retaining metrics and receiving alarms."""
-        term = Analysis(self.tables_for(self.subscriptions), self._config, lambda: self._settle(term))
+        term = Analysis(self.create_tables(self.subscriptions), self._config, lambda: self._settle(term))
         self.term = term
         return term
 
@@ -151,7 +151,7 @@ class AnalysisServer(Subscriber[Analysis]):
         self.collect_from_now(term)
         table = term.tables[SERVICE]
         for metric, history in term.history.items():
-            seen = table.seen((Wanted(metric),), self.sim.now)
+            seen = table.collect((Wanted(metric),), self.sim.now)
             term.subjects[metric] = seen.subjects
             history.append((self.sim.now, seen.values[0].astype(np.float32)))
             if self.sim.facts.wants(MetricSampled):

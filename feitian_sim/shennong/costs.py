@@ -18,13 +18,13 @@ class Costs:
         self.cpu_ns = 0
         sim.probes.append(self._emit)
 
-    def sent(self, samples: int, size_bytes: int) -> None:
+    def record_sent(self, samples: int, size_bytes: int) -> None:
         """Count a message with ``samples`` samples that an agent sends."""
         self._messages += 1
         self._samples += samples
         self._sent_bytes += size_bytes
 
-    def arrived(self, samples: Samples) -> None:
+    def record_arrival(self, samples: Samples) -> None:
         """Count a message of samples that a subscriber has received."""
         self._arrived += 1
         self._lag_ns += self._sim.now - samples.taken_ns

@@ -33,7 +33,7 @@ class Feed:
         self._intervals = intervals
         self._readings: list[list[list[float]]] = []
 
-    def samples(self, reading: Reading, interval: int) -> tuple[float, ...] | None:
+    def add_reading(self, reading: Reading, interval: int) -> tuple[float, ...] | None:
         """Add a reading; returns the samples to send if the period ends with this interval."""
         columns = [
             reading[metric] if places is None else [reading[metric][place] for place in places]
@@ -45,7 +45,7 @@ class Feed:
                 return None
             readings, self._readings = self._readings, []
             columns = [
-                aggregated([earlier[number] for earlier in readings], how)
+                aggregate_readings([earlier[number] for earlier in readings], how)
                 for number, (_, _, how) in enumerate(self._wanted)
             ]
         return tuple([value for column in columns for value in column])
@@ -60,7 +60,7 @@ _AGGREGATES: dict[str, Callable[[Sequence[float]], float]] = {
 }
 
 
-def aggregated(readings: Sequence[Sequence[float]], how: str) -> list[float]:
+def aggregate_readings(readings: Sequence[Sequence[float]], how: str) -> list[float]:
     """Aggregate a period's readings into one value per monitored entity; NaN if it has no reading."""
     known = ([value for value in values if value == value] for values in zip(*readings, strict=True))
     return [_AGGREGATES[how](values) if values else math.nan for values in known]

@@ -156,7 +156,7 @@ class _Means(_Increases):
         ]
 
 
-def _up(process: _Process) -> float:
+def _read_up(process: _Process) -> float:
     """Whether a process runs; NaN while it is not installed, which is no failure."""
     return process.daemon.alive or (math.nan if process.daemon.release is None else False)
 
@@ -168,8 +168,8 @@ _LEVELS: Mapping[str, Gauge] = MappingProxyType(
         "machine.clock_offset_s": lambda machine: machine.clock.wall_ns / SECOND,
         "disk.used_ratio": lambda disk: 1 - disk.free_bytes / disk.capacity_bytes,
         "disk.waiting_s": lambda disk: disk.waited_ns / SECOND,
-        "process.up": _up,
-        "process.responding": lambda process: _up(process) * (not process.daemon.paused),
+        "process.up": _read_up,
+        "process.responding": lambda process: _read_up(process) * (not process.daemon.paused),
         "process.memory_bytes": attrgetter("daemon.memory_bytes"),
     }
 )
@@ -226,16 +226,16 @@ class Inspector:
             return (self._machine.name,)
         if of == "disk":
             return tuple([disk.name for disk in self._machine.disks])
-        return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._of(metric)])
+        return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._list_measured(metric)])
 
-    def _of(self, metric: str) -> Sequence[Any]:
+    def _list_measured(self, metric: str) -> Sequence[Any]:
         """Return the objects that a metric measures: the machine, its disks, its processes, or a gauge's exporters."""
         if metric not in METRICS:
             return [process for process in self._processes if metric in process.daemon.numbers]
         parts = {"machine": (self._machine,), "disk": self._machine.disks, "process": self._processes}
         return parts[METRICS[metric].of]
 
-    def reader(self, metric: str) -> Reader:
+    def create_reader(self, metric: str) -> Reader:
         """Create a reader that yields one value per entity in :meth:`subjects`, counting from now."""
         collect = self._account.collect if metric in _OF_TRANSFERS else None
         if metric == "disk.latency_s":
@@ -246,9 +246,9 @@ class Inspector:
         return _Collected(collect, self._create_reader(metric))
 
     def _create_reader(self, metric: str) -> Reader:
-        subjects = self._of(metric)
+        subjects = self._list_measured(metric)
         if metric not in METRICS:
-            return _Levels(lambda process: _given(process.daemon, metric), subjects)
+            return _Levels(lambda process: _read_exported_gauge(process.daemon, metric), subjects)
         if metric in _LEVELS:
             return _Levels(_LEVELS[metric], subjects)
         if metric in _MEANS:
@@ -264,5 +264,5 @@ class Inspector:
         return _Increases(attrgetter("daemon.incarnation"), subjects)
 
 
-def _given(process: Daemon, number: str) -> float:
+def _read_exported_gauge(process: Daemon, number: str) -> float:
     return float(process.numbers[number]()) if process.alive else math.nan

@@ -48,16 +48,16 @@ class SamplesCountOnce(Invariant):
         self._newest_ns: dict[tuple[str, str, str], int] = {}
 
     @on("shennong.samples_dropped")
-    def _dropped(self, now_ns: int, fact: facts.SamplesDropped) -> None:
+    def _on_samples_dropped(self, now_ns: int, fact: facts.SamplesDropped) -> None:
         if fact.taken_ns > self._newest_ns.get((fact.machine, fact.subscriber, fact.address), -1):
             self.violate(now_ns, f"{fact.subscriber} drops the newest samples of {fact.machine}")
 
     @on("shennong.samples_sent")
-    def _sent(self, now_ns: int, fact: facts.SamplesSent) -> None:
+    def _on_samples_sent(self, now_ns: int, fact: facts.SamplesSent) -> None:
         self._open[fact.machine, fact.incarnation, fact.subscriber, fact.number] = None
 
     @on("shennong.samples_counted")
-    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
+    def _on_samples_counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         self.evaluated += 1
         note = (fact.machine, fact.incarnation, fact.subscriber, fact.number)
         if note not in self._open:
@@ -88,16 +88,16 @@ class AlarmsMatchSamples(Invariant):
         self._excused: dict[str, None] = {}
 
     @on("operations.requested")
-    def _taken_out(self, now_ns: int, fact: protocols.OperationRequested) -> None:
+    def _on_operation(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         if fact.action != "add":
             self._excused[fact.machine] = None
 
     @on("shennong.watched")
-    def _watched(self, now_ns: int, fact: facts.Watched) -> None:
+    def _on_rule_watched(self, now_ns: int, fact: facts.Watched) -> None:
         self.rules[fact.rule] = fact
 
     @on("shennong.samples_counted")
-    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
+    def _on_samples_counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         if fact.subscriber.startswith("shennong.monitor"):
             self._counted_ns.setdefault(fact.address, {}).setdefault(fact.machine, [0]).append(now_ns)
 
@@ -111,7 +111,7 @@ class AlarmsMatchSamples(Invariant):
         return times[bisect_right(times, until_ns) - 1]
 
     @on("shennong.alarm_fired")
-    def _fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
+    def _on_alarm_fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
         self.evaluated += 1
         alarm = (fact.rule, fact.subject)
         if alarm in self._firing:
@@ -139,7 +139,7 @@ class AlarmsMatchSamples(Invariant):
         return f"for a silence since {fact.since_ns} ns, which a sample has ended at {last_ns} ns" if is_ended else ""
 
     @on("shennong.alarm_resolved")
-    def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
+    def _on_alarm_resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self.evaluated += 1
         if self._firing.pop((fact.rule, fact.subject), self) is self:
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
@@ -167,15 +167,15 @@ class SubscriptionsOutliveTheMaster(Invariant):
         self._inherited: dict[int, tuple[str, ...]] = {}
 
     @on("shennong.subscribed")
-    def _subscribed(self, now_ns: int, fact: facts.Subscribed) -> None:
+    def _on_subscribed(self, now_ns: int, fact: facts.Subscribed) -> None:
         self._kept[fact.name] = None
 
     @on("shennong.master_serving")
-    def _serving(self, now_ns: int, fact: facts.MasterServing) -> None:
+    def _on_master_serving(self, now_ns: int, fact: facts.MasterServing) -> None:
         self._inherited[fact.epoch] = tuple(self._kept)
 
     @on("shennong.followed")
-    def _followed(self, now_ns: int, fact: facts.Followed) -> None:
+    def _on_followed(self, now_ns: int, fact: facts.Followed) -> None:
         self.evaluated += 1
         names = fact.subscriptions.split(",") if fact.subscriptions else []
         if len(dict.fromkeys(names)) < len(names):
@@ -208,29 +208,31 @@ class DownMachinesAreDetected(Invariant):
         self._firing: dict[tuple[str, str], int] = {}
 
     @on("shennong.watched")
-    def _watched(self, now_ns: int, fact: facts.Watched) -> None:
+    def _on_rule_watched(self, now_ns: int, fact: facts.Watched) -> None:
         if fact.rule_kind in _OF_SILENCE and fact.metric.startswith("machine."):
             self._silences[fact.rule] = fact
 
     @on("operations.requested")
-    def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
+    def _on_operation(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         self._out[fact.machine] = fact.action != "add"
 
     @on("hardware.machine_crashed")
-    def _fell(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_down(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._down[fact.machine] = now_ns
 
     @on("hardware.machine_restarted", "hardware.machine_switched_off")
-    def _came(self, now_ns: int, fact: hardware_facts.MachineRestarted | hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_up(
+        self, now_ns: int, fact: hardware_facts.MachineRestarted | hardware_facts.MachineSwitchedOff
+    ) -> None:
         self._down.pop(fact.machine, None)
 
     @on("shennong.alarm_fired")
-    def _fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
+    def _on_alarm_fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
         if fact.rule in self._silences:
             self._firing[fact.rule, fact.subject] = now_ns
 
     @on("shennong.alarm_resolved")
-    def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
+    def _on_alarm_resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self._firing.pop((fact.rule, fact.subject), None)
 
     def settled(self, now_ns: int) -> bool:
@@ -328,21 +330,21 @@ class AlarmsFollowTheTruth(Invariant):
         self.latest: dict[str, facts.RulesEvaluated] = {}
 
     @on("dayu.role_listed")
-    def _deployed(self, now_ns: int, fact: Fact) -> None:
+    def _on_deployed(self, now_ns: int, fact: Fact) -> None:
         self._has_dayu = True
 
     @on("hardware.process_started", "hardware.process_ended")
-    def _changed(self, now_ns: int, fact: hardware_facts.ProcessStarted | hardware_facts.ProcessEnded) -> None:
+    def _on_change(self, now_ns: int, fact: hardware_facts.ProcessStarted | hardware_facts.ProcessEnded) -> None:
         if fact.role.startswith("shennong."):
             self._processes[f"{fact.role}@{fact.machine}"] = (fact.kind == "hardware.process_started", now_ns)
 
     @on("shennong.rule_loaded")
-    def _loaded(self, now_ns: int, fact: facts.RuleLoaded) -> None:
+    def _on_rule_loaded(self, now_ns: int, fact: facts.RuleLoaded) -> None:
         if self._watched[fact.rule].rule_kind in ("absence", "threshold") and not self._watched[fact.rule].scope:
             self._rules.setdefault((fact.address, fact.subscriber), {})[fact.rule] = _Rule(fact)
 
     @on("shennong.samples_counted")
-    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
+    def _on_samples_counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         for rule in self._rules.get((fact.address, fact.subscriber), {}).values():
             rule.arrived_ns[fact.machine] = now_ns
             rule.taken_ns[fact.machine] = (rule.taken_ns.get(fact.machine, (-1, -1))[1], fact.taken_ns)
@@ -405,7 +407,7 @@ class AlarmsArePublished(EventualInvariant):
         self._announced: set[str] = set()
 
     @on("shennong.alarm_fired", "shennong.alarm_resolved")
-    def _changed(self, now_ns: int, fact: facts.AlarmFired | facts.AlarmResolved) -> None:
+    def _on_change(self, now_ns: int, fact: facts.AlarmFired | facts.AlarmResolved) -> None:
         change = self._announced.add if fact.kind == "shennong.alarm_fired" else self._announced.discard
         change(f"{fact.rule} {fact.subject}")
 

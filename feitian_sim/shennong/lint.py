@@ -9,7 +9,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
-from feitian_sim.shennong.alarms import silencers
+from feitian_sim.shennong.alarms import map_inhibitors
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.metric_catalogue import METRICS, list_unbatched
 from feitian_sim.shennong.rules.absence import AbsenceRule
@@ -87,7 +87,7 @@ def inhibitions_are_valid(scenario: LintContext) -> Iterator[Problem]:
                 message = f"there is no rule {name!r} to silence{suggestion(name, names)}"
                 yield scenario.problem((*RULES_PATH, place, "inhibits", number), message)
     try:
-        TopologicalSorter(silencers(rules)).prepare()
+        TopologicalSorter(map_inhibitors(rules)).prepare()
     except CycleError as error:
         # Each rule inhibits the next.
         circle = error.args[1]

@@ -48,7 +48,7 @@ def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
                 subscription.name,
                 subscription.address,
                 subscription.period_ns,
-                tuple(map(_columns, subscription.wanted)),
+                tuple(map(_to_row, subscription.wanted)),
                 subscription.events,
                 *((subscription.epoch,) if subscription.epoch else ()),
             )
@@ -57,7 +57,7 @@ def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
     )
 
 
-def _columns(wanted: Wanted) -> tuple[str, str, str]:
+def _to_row(wanted: Wanted) -> tuple[str, str, str]:
     return wanted.metric, wanted.where, wanted.aggregate
 
 
@@ -69,7 +69,7 @@ def from_bytes(content: bytes) -> dict[str, Subscription]:
     }
 
 
-def subscribed(subscription: Subscription) -> Subscribed:
+def build_subscribed_fact(subscription: Subscription) -> Subscribed:
     """Build the fact that reports a stored subscription."""
     return Subscribed(
         subscription.name,
@@ -106,8 +106,8 @@ class MasterServer(ElectedServer[MasterTerm]):
         #: Called when a term has started or ended.
         self.on_turn: Callable[[], object] = lambda: None
         self._sim = parts.sim
-        self.serve(Hello, self._hello, MAY_NOTIFY)
-        self.serve(Beat, self._beat, MAY_NOTIFY)
+        self.serve(Hello, self._on_hello, MAY_NOTIFY)
+        self.serve(Beat, self._on_heartbeat, MAY_NOTIFY)
         self.serve(Subscribe, self._subscribe, MAY_NOTIFY)
 
     def elected(self) -> None:
@@ -133,13 +133,13 @@ class MasterServer(ElectedServer[MasterTerm]):
 
     # Agents
 
-    def _hello(self, term: MasterTerm, call: IncomingCall) -> None:
+    def _on_hello(self, term: MasterTerm, call: IncomingCall) -> None:
         hello: Hello = call.message
         term.agents[hello.machine] = max(hello.incarnation, term.agents.get(hello.machine, 0))
         self._sim.emit(Registered(hello.machine, term.epoch))
         call.reply(term.list_subscriptions())
 
-    def _beat(self, term: MasterTerm, call: IncomingCall) -> None:
+    def _on_heartbeat(self, term: MasterTerm, call: IncomingCall) -> None:
         beat: Beat = call.message
         call.reply(Ack(term.epoch if term.agents.get(beat.machine) == beat.incarnation else 0))
 
@@ -167,7 +167,7 @@ class MasterServer(ElectedServer[MasterTerm]):
             return
         term.is_writing = True
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             if self.term is not term:
                 return
             if not answer.ok:
@@ -181,14 +181,14 @@ class MasterServer(ElectedServer[MasterTerm]):
             if term.waiting:
                 self._write(term)
 
-        self._file.write(to_bytes(after), written)
+        self._file.write(to_bytes(after), on_written)
 
     def keep(self, term: MasterTerm, after: dict[str, Subscription], changed: list[Subscription]) -> None:
         """Apply subscriptions that were just persisted in Nuwa, and notify all agents."""
         term.subscriptions = after
         term.version += 1
         for subscription in changed:
-            self._sim.emit(subscribed(subscription))
+            self._sim.emit(build_subscribed_fact(subscription))
         subscription_list = term.list_subscriptions()
         for machine in term.agents:
             send_until_answered(

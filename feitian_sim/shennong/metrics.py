@@ -27,12 +27,12 @@ from feitian_sim.shennong.truth import (
     JudgedFault,
     Outcome,
     alarms_of,
-    belonging,
     faults_of,
     first_suspects_of,
     judge_by_alarms,
     judge_faults,
-    noticing,
+    match_alarms,
+    match_detections,
     read_rules,
 )
 
@@ -128,18 +128,18 @@ def _detect_s(tables: Tables) -> Durations | None:
     return Durations(np.array(outcomes.detected_s, dtype=np.float64), np.array(outcomes.open_s, dtype=np.float64))
 
 
-def _named(tables: Tables) -> float | None:
+def _measure_root_cause_ratio(tables: Tables) -> float | None:
     faults = faults_of(tables)
     suspects = first_suspects_of(tables)
     detections = (
         (number, suspects[position].fired_s)
-        for position, number in noticing(suspects, faults)
+        for position, number in match_detections(suspects, faults)
         if place_of(suspects[position].subject) in faults[number].places
     )
     return _summarize(tables, judge_faults(tables, faults, detections)).detected_ratio
 
 
-def _true_and_false(tables: Tables) -> tuple[int, int]:
+def _count_true_and_false(tables: Tables) -> tuple[int, int]:
     """The numbers of true and of false alarms. The true alarms of one rule for one fault count once."""
     faults = faults_of(tables)
     stuck = [
@@ -150,20 +150,20 @@ def _true_and_false(tables: Tables) -> tuple[int, int]:
     alarms = stuck + _alarms(tables)
     # An alarm that belongs to several faults is attributed to the one that started last.
     fault_of: dict[int, int] = {}
-    for position, number in belonging(alarms, faults):
+    for position, number in match_alarms(alarms, faults):
         fault_of[position] = max(number, fault_of.get(position, number))
     true = {(alarms[position].rule, number) for position, number in fault_of.items() if position >= len(stuck)}
     return len(true), len(alarms) - len(fault_of)
 
 
 def _precision(tables: Tables) -> float | None:
-    true, false = _true_and_false(tables)
+    true, false = _count_true_and_false(tables)
     return ratio(true, true + false)
 
 
 def _false_alarms(tables: Tables) -> float | None:
     machines = largest("machines", "shennong.cost")(tables)
-    return tables.per_s(_true_and_false(tables)[1]) * _S_PER_DAY / machines if machines else None
+    return tables.per_s(_count_true_and_false(tables)[1]) * _S_PER_DAY / machines if machines else None
 
 
 def _alarm_count(tables: Tables) -> float | None:
@@ -273,7 +273,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the faults of shennong.recall_ratio whose machine or rack was named as the most probable cause "
         "(shennong.diagnosed with rank 1) while the fault lasted or up to 5 minutes later.",
-        _named,
+        _measure_root_cause_ratio,
         kinds=_FAULT_KINDS,
         label="root cause ranked first",
         category="share",

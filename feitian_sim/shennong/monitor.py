@@ -17,7 +17,7 @@ from feitian_sim.kuafu import IncomingCall
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import LeaderElection
-from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State, silencers
+from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State, map_inhibitors
 from feitian_sim.shennong.client import notify
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, RuleLoaded, RulesEvaluated
 from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, Event, ListAlarms, Subscription, Wanted
@@ -41,20 +41,20 @@ _FRESH_PERIODS = 2
 
 def to_bytes(firing: Iterable[Alarm], unreported: Iterable[Alarm]) -> bytes:
     """Serialize the firing alarms and the undelivered state changes for their file in Nuwa."""
-    return encode((tuple(map(_columns, firing)), tuple(map(_columns, unreported))))
+    return encode((tuple(map(_to_row, firing)), tuple(map(_to_row, unreported))))
 
 
-def _columns(alarm: Alarm) -> tuple[str | int, ...]:
+def _to_row(alarm: Alarm) -> tuple[str | int, ...]:
     return alarm.rule, alarm.subject, alarm.state, alarm.since_ns, alarm.fired_ns, repr(alarm.value)
 
 
 def from_bytes(content: bytes) -> tuple[list[Alarm], list[Alarm]]:
     """Deserialize the alarms file into the firing alarms and the undelivered state changes."""
-    firing, unreported = ([_alarm(*columns) for columns in rows] for rows in decode(content))
+    firing, unreported = ([_from_row(*columns) for columns in rows] for rows in decode(content))
     return firing, unreported
 
 
-def _alarm(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, value: str) -> Alarm:
+def _from_row(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, value: str) -> Alarm:
     return Alarm(rule, subject, state, since_ns, fired_ns, float(value))
 
 
@@ -76,7 +76,7 @@ class AlarmFacts:
             self._sim.emit(AlarmResolved(alarm.rule, alarm.subject, alarm.fired_ns))
 
 
-def wanted_by(rule: Rule) -> tuple[Wanted, ...]:
+def list_wanted(rule: Rule) -> tuple[Wanted, ...]:
     """The metrics that a rule needs from the agents."""
     of = subject_of(rule.metric)
     return tuple(
@@ -108,7 +108,7 @@ class MonitorTerm:
         self.unsaved: list[Alarm] = []
         self.is_writing = False
 
-    def event(self, _: Event) -> None:
+    def on_event(self, _: Event) -> None:
         """Ignore the event: the monitor subscribes to none."""
 
 
@@ -143,7 +143,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
         self.serve(ListAlarms, self._report_alarms, MAY_QUERY)
         #: What it subscribes to: one subscription for all rules of a period.
         self.subscriptions = tuple(
-            Subscription(name, process.address, periods[name], tuple(dict.fromkeys(chain(*map(wanted_by, of_period)))))
+            Subscription(name, process.address, periods[name], tuple(dict.fromkeys(chain(*map(list_wanted, of_period)))))
             for name, of_period in self._by_period.items()
         )
 
@@ -167,15 +167,15 @@ class MonitorServer(Subscriber[MonitorTerm]):
     def start(self, kept: Sequence[Alarm] = (), unreported: Sequence[Alarm] = ()) -> MonitorTerm:
         """Start monitoring. ``kept``: the alarms that fire already; ``unreported``: changes that must be sent again."""
         self._roster = self._roster_of(self.process.endpoint)
-        tables = self.tables_for(self.subscriptions)
+        tables = self.create_tables(self.subscriptions)
         evaluator = AlarmEvaluator.create(self._rules, kept=kept)
         self.term = term = MonitorTerm(tables, self._by_period, evaluator, kept, unreported)
         for alarm in unreported:
             self._publish(term, alarm)
         for name, rules in self._by_period.items() if self.sim.facts.wants(RuleLoaded) else ():
             for rule in rules:
-                subjects = " ".join(self.reporting.column(wanted_by(rule)[0]).subjects.names)
-                inhibitors = " ".join(silencers(self._rules)[rule.name])
+                subjects = " ".join(self.reporting.column(list_wanted(rule)[0]).subjects.names)
+                inhibitors = " ".join(map_inhibitors(self._rules)[rule.name])
                 condition = rule.for_, rule.limits()[1], rule.above is not None
                 self.sim.emit(RuleLoaded(self.process.address, name, rule.name, subjects, inhibitors, *condition))
         return term
@@ -207,7 +207,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
         period_start_ns = now_ns - self._evaluation_periods[table.subscription.name]
         for rule in rules:
             earlier = [reading for reading in watch.readings.get(rule.name, ()) if reading.now_ns > period_start_ns]
-            watch.readings[rule.name] = [*earlier, table.seen(wanted_by(rule), now_ns)]
+            watch.readings[rule.name] = [*earlier, table.collect(list_wanted(rule), now_ns)]
         table.forget()
         if not ends_period:
             return
@@ -219,9 +219,9 @@ class MonitorServer(Subscriber[MonitorTerm]):
             self.sim.emit(RulesEvaluated(self.process.address, table.subscription.name, firing, listed, " ".join(idle)))
         cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
         self.costs.cpu_ns += cpu_ns
-        self.machine.cpu.submit(cpu_ns, self.process.owner, self._evaluated, watch, changed)
+        self.machine.cpu.submit(cpu_ns, self.process.owner, self._on_evaluated, watch, changed)
 
-    def _evaluated(self, watch: MonitorTerm, changed: Sequence[Alarm]) -> None:
+    def _on_evaluated(self, watch: MonitorTerm, changed: Sequence[Alarm]) -> None:
         if changed and self.term is watch:
             watch.unsaved += changed
             if not watch.is_writing:
@@ -237,7 +237,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
                 watch.firing[alarm.rule, alarm.subject] = alarm
         watch.unreported |= dict.fromkeys(saved)
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             if self.term is not watch:
                 return
             if not answer.ok:
@@ -249,7 +249,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
             if watch.unsaved:
                 self._save(watch)
 
-        self._file.write(to_bytes(watch.firing.values(), watch.unreported), written)
+        self._file.write(to_bytes(watch.firing.values(), watch.unreported), on_written)
 
     def _publish(self, watch: MonitorTerm, alarm: Alarm) -> None:
         """Send a persisted alarm change to the local agent, which forwards it to subscribers."""

@@ -142,13 +142,13 @@ class SeriesTable:
         """Return when a machine's last samples arrived: 0 before the first, None if none are expected."""
         return int(self._last_seen_ns[machine]) if self._counts[machine] else None
 
-    def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
+    def collect(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
         """Return the metrics' samples since :meth:`forget`, aligned to the first metric's monitored entities."""
         first = self._columns[wanted[0]]
-        columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], other) for other in wanted[1:]))
+        columns = (self._values[self._rows[wanted[0]]], *(self._align(wanted[0], other) for other in wanted[1:]))
         return Seen(now_ns, first.subjects, columns, self._last_seen_ns[first.machine_of])
 
-    def _beside(self, first: Wanted, wanted: Wanted) -> Floats:
+    def _align(self, first: Wanted, wanted: Wanted) -> Floats:
         """Return the values of metric ``wanted``, aligned with the monitored entities of metric ``first``.
 
         Rows are matched by entity name, or else by machine. Unmatched rows are NaN.

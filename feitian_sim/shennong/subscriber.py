@@ -33,7 +33,7 @@ class SubscriberTerm(Protocol):
     #: Its samples, by the name of the subscription.
     tables: dict[str, SeriesTable]
 
-    def event(self, event: Event) -> None:
+    def on_event(self, event: Event) -> None:
         """Handle an event. Duplicates have already been dropped."""
         ...
 
@@ -57,13 +57,13 @@ class Subscriber(ElectedServer[Term]):
         # Events already received, by source and number, for deduplication.
         self._events: dict[tuple[str, int], None] = {}
         process.on_start.insert(0, self._receive)
-        self.serve(Event, self._event, MAY_NOTIFY)
+        self.serve(Event, self._on_event, MAY_NOTIFY)
 
     def _receive(self) -> None:
         self._events.clear()
-        self.process.endpoint.subscribe(Samples, self._sampled, MAY_NOTIFY)
+        self.process.endpoint.subscribe(Samples, self._on_samples, MAY_NOTIFY)
 
-    def tables_for(self, subscriptions: Sequence[Subscription]) -> dict[str, SeriesTable]:
+    def create_tables(self, subscriptions: Sequence[Subscription]) -> dict[str, SeriesTable]:
         """Return an empty sample table for each subscription, by name."""
         return {subscription.name: SeriesTable(subscription, self.reporting) for subscription in subscriptions}
 
@@ -75,7 +75,7 @@ class Subscriber(ElectedServer[Term]):
                 self.process.owner,
                 partial(finder.call, Subscribe(replace(table.subscription, epoch=self.epoch)), _CALL_NS),
                 SECOND,
-                partial(_kept, start, table),
+                partial(_on_subscribed, start, table),
                 is_needed=lambda: self.term is term,
             )
 
@@ -97,26 +97,26 @@ class Subscriber(ElectedServer[Term]):
         assert account is not None, "machines that are watched keep accounts"
         account.received_bytes += sum(map(wire_bytes, notes))
         for samples in notes:
-            self._sampled("", samples)
+            self._on_samples("", samples)
 
-    def _sampled(self, _: str, samples: Samples) -> None:
+    def _on_samples(self, _: str, samples: Samples) -> None:
         table = self.term.tables.get(samples.subscription) if self.term is not None else None
         if table is None:
             return
         machine, name, address = self.reporting.machines[samples.machine][0], samples.subscription, self.process.address
         if table.take(samples, self.sim.now, self.machine.clock.wall_ns):
-            self.costs.arrived(samples)
+            self.costs.record_arrival(samples)
             self.sim.trace(SamplesCounted, machine, samples.incarnation, name, samples.number, address, samples.taken_ns)
         else:
             self.sim.trace(SamplesDropped, machine, name, address, samples.taken_ns)
 
-    def _event(self, term: Term, call: IncomingCall) -> None:
+    def _on_event(self, term: Term, call: IncomingCall) -> None:
         event: Event = call.message
         if (event.source, event.number) not in self._events:
             self._events[event.source, event.number] = None
-            term.event(event)
+            term.on_event(event)
         call.reply(Taken())
 
 
-def _kept(start: Callable[[SeriesTable], object], table: SeriesTable, _: object) -> None:
+def _on_subscribed(start: Callable[[SeriesTable], object], table: SeriesTable, _: object) -> None:
     start(table)

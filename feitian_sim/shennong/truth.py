@@ -230,7 +230,7 @@ def judge_by_alarms(tables: Tables) -> list[JudgedFault]:
     """Return the faults of a run with their outcomes: the source of recall, missed faults and the time to detect."""
     alarms = [alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s]
     faults = faults_of(tables)
-    detections = ((number, alarms[position].fired_s) for position, number in noticing(alarms, faults))
+    detections = ((number, alarms[position].fired_s) for position, number in match_detections(alarms, faults))
     return list(judge_faults(tables, faults, detections))
 
 
@@ -240,17 +240,17 @@ def first_suspects_of(tables: Tables) -> list[AlarmSeen]:
     return [AlarmSeen("", part, time_s, time_s, frozenset()) for part, rank, time_s in reported if rank == 1]
 
 
-def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
+def match_alarms(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
     """Yield (alarm index, fault index) for each alarm and each fault that it belongs to."""
     for position, _, causes in _find_causes(alarms, faults):
         for number in causes:
             yield position, number
 
 
-def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
+def match_detections(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
     """Yield (alarm index, fault index) for each fault that an alarm detects, in alarm order.
 
-    Of the faults that an alarm matches (:func:`belonging`), it detects those that are active when it fires, or else the
+    Of the faults that an alarm matches (:func:`match_alarms`), it detects those that are active when it fires, or else the
     one that ended last. While it keeps firing because of a fault, it also detects claimed faults that start later, with
     two exceptions that give an operator no new information: a stuck alarm detects no later faults, and a rack or role
     alarm detects no later fault of a single machine.
@@ -279,7 +279,7 @@ def _find_causes(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> It
     The alarms must be in the order in which they were raised.
     """
     resolved_s: dict[tuple[str, str], float] = {}
-    for position, related in _related(alarms, faults):
+    for position, related in _find_related_faults(alarms, faults):
         alarm = alarms[position]
         # Faults that ended before this time have no grace left.
         superseded_s = resolved_s.get((alarm.rule, alarm.subject), -math.inf)
@@ -305,7 +305,7 @@ def _is_in_time(alarm: AlarmSeen, fault: FaultSeen, superseded_s: float) -> bool
     return superseded_s <= fault.end_s and alarm.fired_s <= fault.last_s
 
 
-def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, list[int]]]:
+def _find_related_faults(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, list[int]]]:
     """Yield the index of each alarm with those of the faults of related components, regardless of time and kind."""
     at: dict[str, list[int]] = {}
     within: dict[str, list[int]] = {}

@@ -16,14 +16,14 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.status_facts import WorkersStatus
 from feitian_sim.shennong import analysis, master, monitor
-from feitian_sim.shennong.agent import AgentServer, reporting_of
+from feitian_sim.shennong.agent import AgentServer, build_reporting
 from feitian_sim.shennong.analysis import AnalysisServer
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.costs import Costs
 from feitian_sim.shennong.diagnosis import Dependencies
 from feitian_sim.shennong.facts import MasterServing, Watched
 from feitian_sim.shennong.inspector import Inspector
-from feitian_sim.shennong.master import MasterServer, subscribed
+from feitian_sim.shennong.master import MasterServer, build_subscribed_fact
 from feitian_sim.shennong.messages import Subscription
 from feitian_sim.shennong.monitor import AlarmFacts, MonitorServer
 from feitian_sim.shennong.parts import MonitoringContext
@@ -69,7 +69,7 @@ class ShennongCell:
         self.masters = context.servers(MASTER_ROLE, lambda machine, _: MasterServer(parts, machine), leads=_serves)
         self.active_master = ActiveLeader(datacenter, self.masters)
         self.agents = [AgentServer(parts, machine, number, self.active_master) for number, machine in enumerate(watched)]
-        reporting = reporting_of(self.agents)
+        reporting = build_reporting(self.agents)
         self._rules = rules = rules_in_force(config.rules, context.policy, config.rule_set)
         alarms = AlarmFacts(sim)
         self.monitors = context.servers(
@@ -153,7 +153,7 @@ class ShennongCell:
         sim.emit(MasterServing(serving.machine.name, term.epoch, len(self._first)))
         term.agents = {agent.machine.name: agent.incarnation for agent in self.agents if agent.process.alive}
         for subscription in self._first.values():
-            sim.emit(subscribed(subscription))
+            sim.emit(build_subscribed_fact(subscription))
         for agent in self.agents:
             if agent.process.alive:
                 agent.take(term.list_subscriptions())

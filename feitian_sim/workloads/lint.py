@@ -37,7 +37,7 @@ class LoadScope:
 
     def machine_problems(self, machine: str | None) -> list[str]:
         """Return an error message, in a list, if the cluster has no such machine. None is the first server."""
-        known = [name for name, _ in self.cluster.inventory.named()]
+        known = [name for name, _ in self.cluster.inventory.list_servers()]
         if machine is None or machine in known:
             return []
         near = [name for name in known if name.endswith(f"/{machine}")] or get_close_matches(machine, known, n=1)

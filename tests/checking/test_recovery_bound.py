@@ -13,7 +13,7 @@ from feitian_sim.experiments.check.timeouts import TIMEOUTS_PER_RECOVERY, find_r
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import SECOND, Distribution, Duration
 from feitian_sim.kernel.settings.marks import WaitsWith
-from feitian_sim.kernel.settings.types import parsed_default
+from feitian_sim.kernel.settings.types import parse_default
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.scenario import Scenario, load_text
@@ -104,7 +104,7 @@ def test_a_duration_that_would_extend_the_default_bound_has_a_marker():
     assert len(durations) > 200
     unmarked = []
     for model, name in durations:
-        default_ns = parsed_default(model, name)
+        default_ns = parse_default(model, name)
         is_short = isinstance(default_ns, int) and TIMEOUTS_PER_RECOVERY * default_ns <= CheckConfig().converge
         if not is_short and find_recovery_mark(model, name) is None:
             unmarked.append(f"{model.__name__}.{name}")

@@ -152,7 +152,7 @@ def test_a_repair_that_stops_names_the_full_osd(tmp_path: Path):
 
 def test_hdfs_cannot_use_the_space_of_other_files(tmp_path: Path):
     scenario = load_imported(import_hdfs([CASES / "hdfs-non-dfs.txt"]), tmp_path)
-    capacities = [kind.machine.capacity_bytes for _, kind in scenario.cluster.inventory.named()]
+    capacities = [kind.machine.capacity_bytes for _, kind in scenario.cluster.inventory.list_servers()]
     assert min(capacities) == pytest.approx(1484779454 + 127717777408)
 
 

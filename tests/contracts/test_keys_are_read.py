@@ -11,7 +11,7 @@ from pydantic import BaseModel
 
 import feitian_sim
 from feitian_sim.kernel.distributions import Distribution
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.key_reads import recording
@@ -170,7 +170,7 @@ def _leaves(model: BaseModel, prefix: str) -> Iterator[tuple[str, BaseModel, str
 def _batched_reads(text: str) -> dict[str, bool]:
     """Run a scenario, and return for each key of ``_SECTIONS`` whether it was read."""
     loaded = load_text(text)
-    with compiling("never"), recording() as reads:
+    with set_compile_mode("never"), recording() as reads:
         build(loaded).run()
     # The cluster derives the kinds of its machines from copies of its sections.
     own = {id(model) for _, model in models_in(loaded.scenario)}

@@ -111,7 +111,7 @@ def test_the_time_until_the_first_election_is_no_vacancy() -> None:
     sim = Simulation()
     facts, vacancy = FactTables(sim.facts), Vacancy(sim, "log", LeaderAbsent)
     sim.run_until(5)
-    vacancy.taken("first")
+    vacancy.on_elected("first")
     assert not facts.columns(LeaderAbsent.kind)
     assert not list(sim.unfinished.facts())
 

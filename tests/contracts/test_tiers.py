@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from feitian_sim.kernel.jit.compiled import compiled, compiling
+from feitian_sim.kernel.jit.compiled import compiled, set_compile_mode
 from tests.support.paths import TESTS
 
 _REAL_TIME = re.compile(
@@ -37,7 +37,7 @@ def _costly_loop(value):
 
 def test_the_fast_tier_interprets_a_costly_loop_and_fails_if_compiling_is_forced() -> None:
     assert _costly_loop(1) == 2
-    with compiling("always"), pytest.raises(pytest.fail.Exception, match="slow"):
+    with set_compile_mode("always"), pytest.raises(pytest.fail.Exception, match="slow"):
         _costly_loop(1)
 
 

@@ -29,7 +29,7 @@ def test_the_issue_s_example_is_read() -> None:
     assert isinstance(fault, DiskFail)
     assert fault.trigger == "rate"
     assert fault.lasting is not None
-    assert fault.lasting.expected() == 7 * DAY
+    assert fault.lasting.compute_mean() == 7 * DAY
 
 
 @pytest.mark.parametrize(

@@ -55,7 +55,7 @@ def test_a_distribution_has_its_own_mean(sim: Simulation) -> None:
     mean = sum(times) / count
     deviation = sqrt(sum((time - mean) ** 2 for time in times) / count)
     assert found.distribution is not None
-    assert abs(mean - found.distribution.expected()) < 3.3 * deviation / sqrt(count)
+    assert abs(mean - found.distribution.compute_mean()) < 3.3 * deviation / sqrt(count)
 
 
 def test_repair_times_are_drawn_too(sim: Simulation) -> None:

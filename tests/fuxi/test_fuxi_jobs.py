@@ -69,7 +69,7 @@ def test_instances_of_a_paper_job_may_differ_about_the_same_mean(sim: Simulation
     fields = {"kind": "terasort", "maps": 10, "reduces": 10, "time": "40s"}
     same = PaperJob.model_validate(fields).job("t-1", stream(sim)).tasks["map"].time
     spread = PaperJob.model_validate({**fields, "spread": 0.5}).job("t-1", stream(sim)).tasks["map"].time
-    assert spread.expected() == pytest.approx(same.expected(), rel=1e-6)
+    assert spread.compute_mean() == pytest.approx(same.compute_mean(), rel=1e-6)
     # Of a log-normal: a sixth lies more than one sigma below the median.
     low, middle = spread.quantile(0.15866), spread.quantile(0.5)
     assert low / middle == pytest.approx(math.exp(-0.5), rel=1e-3)

@@ -30,7 +30,7 @@ def test_kinds_stand_in_their_own_racks_or_share_them() -> None:
     ]
     config = cluster(machine=OLD, machines=kinds)
     assert [(kind.name, kind.count) for kind in config.kinds] == [("gpu", 2), ("hot", 3), ("store", 12)]
-    names = [(name, kind.name) for name, kind in config.inventory.named()]
+    names = [(name, kind.name) for name, kind in config.inventory.list_servers()]
     assert names[:4] == [("r0/m0", "gpu"), ("r0/m1", "gpu"), ("r1/m0", "hot"), ("r1/m1", "store")]
     assert config.server_count == len(names) == 17
     assert config.capacity_bytes == (2 + 12) * 48 * TB + 3 * 4 * TB
@@ -95,7 +95,7 @@ def test_a_published_node_list_fills_the_racks_as_it_is(tmp_path: Path) -> None:
     config = cluster(racks=2, machines_per_rack=2, machine={"disks": 1}, machine_list={"file": "nodes.csv"})
     install_listed(config, tmp_path, ())
     assert [(kind.name, kind.count) for kind in config.kinds] == [("32c-256GiB", 2), ("96c-384GiB-8xV100M32", 1)]
-    assert [name for name, _ in config.inventory.named()] == ["r0/m0", "r0/m1", "r1/m0"]
+    assert [name for name, _ in config.inventory.list_servers()] == ["r0/m0", "r0/m1", "r1/m0"]
     assert config.inventory.labels == ("n0", "n1", "n2")
     assert [machine.config.memory // GIB for machine in DataCenter(Simulation(seed=1), config).machines] == [
         256,

@@ -205,7 +205,7 @@ def test_a_wait_for_pieces_takes_no_energy_of_its_own(sim: Simulation, slow_fact
     assert sum(waits) > SECOND / 10
     idle, full = DISK.watts
     busy_s = 10 + 100 * slow_factor * READ_NS / SECOND
-    used = center.energy.used(center.network.carried())["disks"]
+    used = center.energy.sum_joules(center.network.sum_carried())["disks"]
     assert used == pytest.approx(6 * idle * sim.now / SECOND + busy_s * (full - idle), rel=1e-5)
 
 

@@ -26,7 +26,7 @@ CASES = [
 def test_quantiles_and_mean_agree_with_scipy(config, reference):
     distribution = TIMES.validate_python(config)
     assert distribution.quantiles(UNIFORMS) == pytest.approx(reference.ppf(UNIFORMS), rel=1e-11)
-    assert distribution.expected() == pytest.approx(float(reference.mean()), rel=1e-9)
+    assert distribution.compute_mean() == pytest.approx(float(reference.mean()), rel=1e-9)
 
 
 @pytest.mark.parametrize("config", [config for config, _ in CASES])
@@ -47,13 +47,13 @@ def test_a_bare_quantity_is_the_constant():
 def test_the_cut_pareto_has_the_mean_of_the_cut_distribution():
     cut = SIZES.validate_python({"kind": "pareto", "shape": 1.2, "minimum": "1MB", "maximum": "100MB"})
     grid = (np.arange(2_000_000) + 0.5) / 2_000_000
-    assert cut.expected() == pytest.approx(float(cut.quantiles(grid).mean()), rel=1e-4)
+    assert cut.compute_mean() == pytest.approx(float(cut.quantiles(grid).mean()), rel=1e-4)
 
 
 def test_empirical_draws_follow_the_weights():
     measured = SIZES.validate_python({"kind": "empirical", "values": ["1MB", "2MB"], "weights": [1, 3]})
     assert measured.quantiles(np.array([0.1, 0.24, 0.26, 0.99])).tolist() == [1e6, 1e6, 2e6, 2e6]
-    assert measured.expected() == 1.75e6
+    assert measured.compute_mean() == 1.75e6
 
 
 @pytest.mark.parametrize(

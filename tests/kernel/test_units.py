@@ -88,7 +88,7 @@ def test_formatted_text_parses_back(value: int):
     ],
 )
 def test_a_size_in_a_message_has_four_digits_at_most(value: int, text: str):
-    assert units.rounded_size(value) == text
+    assert units.format_rounded_size(value) == text
 
 
 @pytest.mark.parametrize(

@@ -28,11 +28,11 @@ def test_k7_credits_are_used_returned_and_held_and_never_lost(steps: list[tuple[
             taken += size
         elif what == "arrive" and transit:
             held.append(transit.pop(0))
-            account.arrived(held[-1])
+            account.on_arrival(held[-1])
         elif what == "answer" and held:
-            account.answered(held.pop())
+            account.on_answer(held.pop())
         elif what == "consume" and transit:
-            account.consumed(transit.pop())
+            account.on_consumed(transit.pop())
         account.check()
         assert account.used == sum(transit) + sum(held)
         assert account.used + account.returned == taken

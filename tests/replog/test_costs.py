@@ -94,7 +94,7 @@ def test_a_large_snapshot_outlasts_a_stall_and_does_not_replace_a_newer_one():
     disk.network.set_capacity(disk.write_link, bytes_per_s)
     harness.run(1)
     assert saved == snapshots
-    assert store.kept()[1] == snapshots[1]
+    assert store.read_durable_state()[1] == snapshots[1]
 
 
 def test_installing_a_snapshot_takes_cpu_time_for_each_object():

@@ -81,7 +81,7 @@ def test_the_lease_runs_from_the_latest_phase_2_quorum(system: QuorumSystem, sen
     """The grid's first complete zone is that of members 0 and 3."""
     lease = LeaderLease(0, 100, 5, Quorums(system, (0, 1, 2, 0, 1)))
     for member, answered_ns in {1: 40, 2: 10, 3: 30, 4: 20}.items():
-        lease.answered(member, answered_ns)
+        lease.record_answer(member, answered_ns)
     assert lease.until_ns(FIVE, 50) == sent_ns + 95
 
 

@@ -51,7 +51,7 @@ def test_s1_the_inspector_reads_the_figures_of_a_machine_and_of_each_process() -
     agent = platform.cell(ShennongCell).agents[0]
     processes = agent.inspector.subjects("process.cpu_cores")
     assert {"kuafu.proxy@r0/m0", "shennong.agent@r0/m0", "zhongkui.agent@r0/m0"} <= set(processes)
-    used = agent.inspector.reader("process.cpu_cores"), agent.inspector.reader("machine.cpu_busy_ratio")
+    used = agent.inspector.create_reader("process.cpu_cores"), agent.inspector.create_reader("machine.cpu_busy_ratio")
     platform.sim.run_until(12 * SECOND)
     cores, busy = (reader.read(platform.sim.now) for reader in used)
     assert sum(cores) > 0

@@ -45,7 +45,7 @@ def daemon(machine: Machine, role: str) -> Daemon:
 
 def readers(machine: Machine, *metrics: str) -> list[Reader]:
     inspector = Inspector(machine)
-    return [inspector.reader(metric) for metric in metrics]
+    return [inspector.create_reader(metric) for metric in metrics]
 
 
 def read(sim: Simulation, *of: Reader) -> list[list[float]]:
@@ -62,7 +62,7 @@ def test_every_figure_of_the_table_is_read_for_each_of_its_subjects(sim: Simulat
     assert subjects["disk.busy_ratio"] == ("r0/m1/d0", "r0/m1/d1")
     assert subjects["process.up"] == ("a.server@r0/m1", "b.server@r0/m1")
     for metric_name, names in subjects.items():
-        assert len(inspector.reader(metric_name).read(0)) == len(names), metric_name
+        assert len(inspector.create_reader(metric_name).read(0)) == len(names), metric_name
 
 
 @pytest.mark.slow
@@ -110,7 +110,7 @@ def test_processes_add_up_to_the_machine_and_to_its_energy(sim: Simulation) -> N
         assert sum(of_processes) <= 4 * ratio + 1e-9
         if second > 3:
             assert of_processes[1] == 0
-    joules = center.energy.used(center.network.carried())["machines"]
+    joules = center.energy.sum_joules(center.network.sum_carried())["machines"]
     assert total == pytest.approx(joules, rel=1e-9)
     assert machine.account is not None
     of_roles = {role: account.cpu.total for role, account in machine.account.processes.items()}
@@ -270,7 +270,7 @@ def test_numbers_that_a_process_gives(sim: Simulation) -> None:
     inspector = Inspector(machine)
     assert inspector.subjects("server.queue_count") == ("server@r0/m0",)
     assert inspector.subjects("server.other_count") == ()
-    reader = inspector.reader("server.queue_count")
+    reader = inspector.create_reader("server.queue_count")
     assert reader.read(0) == [3]
     process.kill()
     assert math.isnan(reader.read(0)[0])

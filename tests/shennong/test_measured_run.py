@@ -56,13 +56,13 @@ def test_what_machines_count_is_what_happened() -> None:
     built = platform(measured=True)
     built.run()
     center = built.datacenter
-    carried = center.network.carried()
+    carried = center.network.sum_carried()
     accounts = [machine.account for machine in center.machines if machine.account is not None]
     for account in accounts:
         account.settle()
     core_seconds = sum(account.cpu for account in accounts) / 1000 / SECOND
     # A machine draws no more when its own processes compute beside workers that have all cores.
-    assert 0 <= core_seconds - center.energy.used(carried)["machines"] < 0.01
+    assert 0 <= core_seconds - center.energy.sum_joules(carried)["machines"] < 0.01
     disks = [disk.account for machine in center.machines for disk in machine.disks if disk.account is not None]
     # The classes of links also count what journals write.
     journal_bytes = carried["disk-read"][0] + carried["disk-write"][0] - sum(disk.bulk_bytes for disk in disks)

@@ -26,7 +26,7 @@ def test_a_second_figure_is_that_of_the_subject_or_of_its_machine() -> None:
     table = SeriesTable(Subscription("one", "tcp://r0/m0:1", SECOND, wanted), reporting)
     for machine, values in enumerate([(1.0, 10.0, 0.1), (2.0, 20.0, 21.0, 0.2)]):
         assert table.take(Samples(machine, 1, "one", 1, 0, values, 0), SECOND, 0)
-    seen = table.seen(wanted, SECOND)
+    seen = table.collect(wanted, SECOND)
     assert (seen.subjects.names, seen.subjects.kinds) == (("r0/m0/d0", "r0/m1/d0"), ("old", "new"))
     assert [column.tolist() for column in seen.values] == [[1, 2], [10, 20], [0.1, 0.2]]
 
@@ -36,9 +36,9 @@ def test_nothing_is_expected_of_what_is_out_of_service() -> None:
     reporting = Reporting([("r0/m0", "r0"), ("r0/m1", "r0")], subjects_on)
     table = SeriesTable(Subscription("one", "tcp://r0/m0:1", SECOND, (wanted,)), reporting)
     table.excuse(reporting.positions([]), 5 * SECOND)
-    assert table.seen((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 0]
+    assert table.collect((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 0]
     table.excuse(reporting.positions(["r0/m1"]), 5 * SECOND)
-    assert table.seen((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 5 * SECOND]
+    assert table.collect((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 5 * SECOND]
 
 
 def test_the_numbers_that_servers_give_are_known() -> None:

@@ -35,7 +35,7 @@ from feitian_sim.experiments.assessment.switch import measure_switch
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
 from feitian_sim.experiments.studies.incidents import create_loss
-from feitian_sim.kernel import ScenarioError, less_collection
+from feitian_sim.kernel import ScenarioError, reduce_gc
 from feitian_sim.pangu.batched.shortfalls import count_fill_pieces
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.platform.wiring import build
@@ -166,7 +166,7 @@ def _run_loss(loaded: Loaded, incident: str, *settings: str, at: str = "60s") ->
         seed=loaded.scenario.seed,
         lint=False,
     )
-    with less_collection():
+    with reduce_gc():
         return dict(build(replace(changed, reuses_layout=True), 0).run().metrics)
 
 

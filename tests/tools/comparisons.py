@@ -19,7 +19,7 @@ from feitian_sim.experiments.answer.goals import main_values
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
-from feitian_sim.kernel import less_collection
+from feitian_sim.kernel import reduce_gc
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.platform.wiring import build
@@ -167,7 +167,7 @@ def draw_case(seed: int, number: int) -> Case:
 def simulate(scenario: Node, seed: int, count: int) -> Runs:
     """Return the metrics of ``count`` runs."""
     loaded = load_text(json.dumps(scenario | {"seed": seed, "runs": count}))
-    with less_collection():
+    with reduce_gc():
         return {run: build(loaded, run).run().metrics for run in range(count)}
 
 

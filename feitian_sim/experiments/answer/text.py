@@ -7,7 +7,7 @@ from pathlib import PurePath
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.measures.incident import Effect, Timeline
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.number_format import format_quantity, pluralize
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -50,17 +50,17 @@ def describe_cluster(cluster: ClusterConfig) -> str:
     """Return the size of a cluster without its clients, such as ``5 racks x 4 machines``."""
     rack_count = len(cluster.rack_names)
     if cluster.machine_list is None and cluster.server_count == rack_count * cluster.machines_per_rack:
-        size = f"{counted(rack_count, 'rack')} x {counted(cluster.machines_per_rack, 'machine')}"
+        size = f"{pluralize(rack_count, 'rack')} x {pluralize(cluster.machines_per_rack, 'machine')}"
     else:
         size = _describe_machines(cluster)
-    return f"{size} in {counted(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size
+    return f"{size} in {pluralize(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size
 
 
 def _describe_machines(cluster: ClusterConfig) -> str:
     """Return the number of machines and of their known racks."""
-    machines = counted(cluster.server_count, "machine")
+    machines = pluralize(cluster.server_count, "machine")
     rackless_count = len(cluster.unknown_racks)
-    racks = counted(len(cluster.rack_names) - rackless_count, "rack")
+    racks = pluralize(len(cluster.rack_names) - rackless_count, "rack")
     if not rackless_count:
         return f"{machines} in {racks}"
     if rackless_count == cluster.server_count:
@@ -74,13 +74,13 @@ def describe_storage(scenario: Scenario) -> tuple[str, ...]:
     if pangu is None:
         return ()
     cluster = scenario.cluster
-    disks = f"{counted(cluster.disk_count, 'disk')} ({format_quantity(cluster.capacity_bytes, 'B')} in total)"
+    disks = f"{pluralize(cluster.disk_count, 'disk')} ({format_quantity(cluster.capacity_bytes, 'B')} in total)"
     return disks, describe_redundancy(pangu), f"placement policy {name_placement(pangu)}"
 
 
 def describe_redundancy(pangu: PanguConfig) -> str:
     """Return ``3 replicas`` or ``erasure code rs-4-2``."""
-    return counted(pangu.replicas, "replica") if pangu.code is None else f"erasure code {pangu.scheme.name}"
+    return pluralize(pangu.replicas, "replica") if pangu.code is None else f"erasure code {pangu.scheme.name}"
 
 
 def name_placement(pangu: PanguConfig) -> str:

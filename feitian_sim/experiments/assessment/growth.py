@@ -78,7 +78,7 @@ def _list_rack_settings(loaded: Loaded) -> list[str]:
     cluster = loaded.scenario.cluster
     added = cluster.added or AddedMachines()
     settings = [f"cluster.added.racks={added.racks + 1}"]
-    largest = max((kind for _, kind in cluster.inventory.named()), key=lambda kind: kind.machine.capacity_bytes)
+    largest = max((kind for _, kind in cluster.inventory.list_servers()), key=lambda kind: kind.machine.capacity_bytes)
     if largest.name and not (added.kind or added.racks or added.machines):
         settings.append(format_replacement("cluster.added.kind", largest.name))
     grown = reload(loaded, *settings, lint=False).scenario.cluster

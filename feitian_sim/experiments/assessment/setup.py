@@ -11,7 +11,7 @@ from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import DOLLARS, counted, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import DOLLARS, format_quantity, format_seconds, pluralize
 from feitian_sim.kernel.units import bytes_per_s
 from feitian_sim.pangu.config.cell import HeartbeatConfig, PanguConfig
 from feitian_sim.pangu.config.throttle import UNLIMITED, Throttle
@@ -61,7 +61,7 @@ def _describe_hardware(cluster: ClusterConfig) -> str:
     machines = [kind.machine for kind in cluster.kinds if kind.machine.disk_count]
     sizes = _format_range([disk.capacity for machine in machines for disk in machine.disk_configs], "B")
     nics = _format_range([machine.nic for machine in machines], "bit/s")
-    return f"{describe_cluster(cluster)}, {counted(cluster.disk_count, 'disk')} of {sizes}, NICs of {nics}"
+    return f"{describe_cluster(cluster)}, {pluralize(cluster.disk_count, 'disk')} of {sizes}, NICs of {nics}"
 
 
 def _format_range(values: Sequence[float], unit: str) -> str:
@@ -79,7 +79,7 @@ def _describe_placement(loaded: Loaded, pangu: PanguConfig) -> str:
         if getattr(policy, "map", None) and not policy.groups:
             return f"{name} (imported map)"
         group_count = policy.count_groups(loaded.scenario.cluster.disk_count, pangu.scheme.width)
-        return f"{name} ({counted(group_count, 'placement group')})"
+        return f"{name} ({pluralize(group_count, 'placement group')})"
     settings = (text.format(value) for key, text in _MAIN_SETTINGS.items() if (value := getattr(policy, key, None)))
     return next((f"{name} ({setting})" for setting in settings), name)
 
@@ -112,9 +112,9 @@ def _describe_throttle(cluster: ClusterConfig, pangu: PanguConfig, *, backfills:
     ]
     if repair.starts_per_server is not None and not backfills:
         period = format_seconds(pangu.heartbeat.every / SECOND)
-        sentences.append(f"At most {counted(repair.starts_per_server, 'repair')} per server can start every {period}")
+        sentences.append(f"At most {pluralize(repair.starts_per_server, 'repair')} per server can start every {period}")
     if pangu.commit_seeks and any(disk.commit_seek_ns for disk in _list_disks(cluster)):
-        seeks = counted(pangu.copy_commit_seeks, "seek")
+        seeks = pluralize(pangu.copy_commit_seeks, "seek")
         sentences.append(f"A hard disk also needs {seeks} to commit each {_format_object_size(pangu)}")
     if backfills and repair.map_interval and repair.dispatch_cost:
         sentences.append("After each repaired placement group, the groups that still wait cause further pauses")
@@ -174,7 +174,9 @@ def _describe_repair_wait(cluster: ClusterConfig, pangu: PanguConfig) -> str:
     if delay_s and not repair.delays_last_copy:
         sentences.append(f"For data with no redundancy left, a repair starts {format_seconds(delay_s)} earlier")
     if repair.lazy_below is not None:
-        sentences.append(f"Data is repaired only once {counted(repair.lazy_below - 1, 'more failure')} would destroy it")
+        sentences.append(
+            f"Data is repaired only once {pluralize(repair.lazy_below - 1, 'more failure')} would destroy it"
+        )
     if repair.rack_needs_operator and len(cluster.rack_names) > max(1, len(cluster.unknown_racks)):
         sentences.append("An operator is assumed to start the repair of a whole rack after the same wait")
     return ". ".join(sentences)

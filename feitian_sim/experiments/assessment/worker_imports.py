@@ -1,9 +1,9 @@
 """Imports in the fork server what the tasks of an assessment import on first use, so that local workers inherit it."""
 
-from feitian_sim.kernel.simulation import no_collection
+from feitian_sim.kernel.simulation import disable_gc
 
 # The garbage collector would take a third of the time.
-with no_collection():
+with disable_gc():
     import feitian_sim.experiments.assessment.clients
     import feitian_sim.experiments.assessment.risks
     import feitian_sim.experiments.assessment.switch

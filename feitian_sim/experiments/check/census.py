@@ -18,7 +18,7 @@ from feitian_sim.experiments.check.aim import focus_roles
 from feitian_sim.faults.swarm.fault_sampler import FaultTargets, Line
 from feitian_sim.faults.swarm.trigger_sampler import Occurrence
 from feitian_sim.faults.triggers import MESSAGE_FACTS, caller_of, declared_facts, has_role, parties
-from feitian_sim.kernel import FactBus, Owner, no_collection
+from feitian_sim.kernel import FactBus, Owner, disable_gc
 from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import Platform
@@ -96,7 +96,7 @@ def _seen(
             facts.subscribe(fact_class, partial(note, key))
 
     # An error here is a finding, and the seeds of the check are there to report it.
-    with suppress(Exception), no_collection():
+    with suppress(Exception), disable_gc():
         platform = Platform(loaded, 0, tables=False, subscribe=subscribe)
         platform.sim.run_until(until_ns)
     ended, platform = platform, None

@@ -33,7 +33,7 @@ def measure_limits(generator: TrialGenerator, trial: Trial) -> dict[str, int]:
 
     platform.sim.facts.subscribe(CostStatus, record)
     platform.datacenter.network.install_injector(FaultyMessages(platform.sim))
-    platform.datacenter.changed()
+    platform.datacenter.announce_change()
     try:
         with blaming(tuple(part.own for part in loaded.policies)):
             platform.simulate()

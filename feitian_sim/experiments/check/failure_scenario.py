@@ -22,7 +22,7 @@ from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.replay.message_recording import MAX_MESSAGES
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
 from feitian_sim.kernel import MICROSECOND, MILLISECOND, EnvironmentFailure, FactBus, InvariantError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.kuafu.facts import MessageSent, ResultSent
 from feitian_sim.scenario import Loaded, load, load_text
@@ -58,8 +58,8 @@ class SavedFailure:
         shrunk = self.shrunk
         yield f"seed {self.finding.seed} violates {self.finding.label}: {self.finding.claim}"
         yield f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}"
-        operations = f" and {counted(shrunk.operations, 'operation')}" if shrunk.operations else ""
-        yield f"\n  Shrunk in {counted(shrunk.runs, 'run')} to {counted(shrunk.faults, 'fault')}{operations}:"
+        operations = f" and {pluralize(shrunk.operations, 'operation')}" if shrunk.operations else ""
+        yield f"\n  Shrunk in {pluralize(shrunk.runs, 'run')} to {pluralize(shrunk.faults, 'fault')}{operations}:"
         yield "    faults:" if shrunk.faults else "    faults: []"
         for fault in shrunk.trial.faults:
             yield f"      - {_format_inline(fault)}"

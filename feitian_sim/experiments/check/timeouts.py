@@ -12,7 +12,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.experiments.check.aim import is_duration
 from feitian_sim.kernel import Distribution, ScenarioError
 from feitian_sim.kernel.settings.marks import Recovery, WaitsWith
-from feitian_sim.kernel.settings.types import parsed_default
+from feitian_sim.kernel.settings.types import parse_default
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario
@@ -116,7 +116,7 @@ def _is_awaited(model: type[BaseModel], name: str, time_ns: int, parts: Collecti
     if isinstance(mark, WaitsWith):
         return any(part in parts for part in mark.parts)
     if mark is Recovery.WAITS_IF_RAISED:
-        default_ns = parsed_default(model, name)
+        default_ns = parse_default(model, name)
         return not isinstance(default_ns, int) or time_ns > default_ns
     return mark is not Recovery.INDEPENDENT
 

@@ -143,7 +143,7 @@ class TrialGenerator:
             drift_ppm=_drift_ppm(loaded.scenario),
             timeout_ms=_timeout_ms(loaded.scenario),
             switches=where.switches,
-            memory_bytes=max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
+            memory_bytes=max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.list_servers()),
             has_known_racks=not where.unknown_racks,
             racks_needed=_racks_needed(loaded.scenario),
             needs_wall_clocks=loaded.scenario.has_renewals,

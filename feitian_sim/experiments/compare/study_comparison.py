@@ -9,7 +9,7 @@ from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis
 from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun
 from feitian_sim.experiments.sweep.table_rows import list_table_rows
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 
 
 def add_conditions(comparison: Comparison, study: Study) -> Comparison:
@@ -57,7 +57,9 @@ def add_measurements(comparison: Comparison, stored: Sequence[StoredRun], measur
     labels = {}
     if len(burst_sizes) == 1:
         (size,) = burst_sizes
-        labels["pangu.burst_loss_ratio"] = f"risk of loss if {counted(size, 'server')} {'fails' if size == 1 else 'fail'}"
+        labels["pangu.burst_loss_ratio"] = (
+            f"risk of loss if {pluralize(size, 'server')} {'fails' if size == 1 else 'fail'}"
+        )
     return replace(
         comparison,
         runs=runs,

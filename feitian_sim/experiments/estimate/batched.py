@@ -59,7 +59,7 @@ def _times(fault: Any, duration_s: float) -> float:
         return 100.0 if fault.trigger == "trace" else 1.0
     span_s = max(0.0, min(duration_s, (fault.until or duration_s * SECOND) / SECOND) - fault.start / SECOND)
     lifetime = fault.distribution
-    if lifetime is None or span_s * SECOND > lifetime.expected():
+    if lifetime is None or span_s * SECOND > lifetime.compute_mean():
         return injections(fault, span_s)
     # The cumulative hazard over the run.
     before, after = (lifetime.share_below(fault.age + time_s * SECOND) for time_s in (0, span_s))

@@ -71,7 +71,7 @@ from feitian_sim.experiments.importers.layout import (
 )
 from feitian_sim.experiments.importers.present import DataAmount, OtherDisks
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_size, parse_size
 from feitian_sim.pangu.config.cell import FullAtConfig
 from feitian_sim.pangu.crush.algorithm import Floats
@@ -333,7 +333,7 @@ def _account_for_fills(disks: Sequence[Disk], result: Imported) -> None:
     if reweighted := [disk for disk in disks if disk.reweight < 1]:
         lowest = min(reweighted, key=lambda disk: disk.reweight)
         result.assumed.append(
-            f"Reweights ({counted(len(reweighted), 'OSD')}, down to {lowest.reweight:.2f} for {lowest.name}) stay in "
+            f"Reweights ({pluralize(len(reweighted), 'OSD')}, down to {lowest.reweight:.2f} for {lowest.name}) stay in "
             "every variant, and new disks get none. So a new disk can fill first, and adding it can lower the usable "
             "capacity. The balancer aims at these reweights too."
         )
@@ -1024,7 +1024,7 @@ def _account_for_disks(
     result.ignored += [f"OSDs that are {reason}: {text}." for reason, text in reasons.items()]
     classes = some(sorted({disk.device_class for disk in kept}))
     result.coverage = (
-        f"The import covers {len(kept):,} of the {counted(len(disks), 'disk')} in the dump: "
+        f"The import covers {len(kept):,} of the {pluralize(len(disks), 'disk')} in the dump: "
         f"{size(sum(disk.capacity for disk in kept))} of class {classes}."
     )
     if others:

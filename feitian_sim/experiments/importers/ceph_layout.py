@@ -15,7 +15,7 @@ from feitian_sim.experiments.importers.ceph_usage import PoolSize, Total, heal, 
 from feitian_sim.experiments.importers.dump import Field
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.experiments.importers.layout import size, some
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.crush.algorithm import Floats, Ints, Mask
 from feitian_sim.pangu.crush.crush_map import CrushMap, Step
 from feitian_sim.pangu.crush.map_file import MAX_GROUPS, BucketRecord, PoolRecord, list_buckets
@@ -312,7 +312,7 @@ def _fit_counts(pool: MappedPool, excess: Ints, own: Ints, disks: Sequence[Disk]
     errors = np.abs(excess[own])
     worst = int(errors.argmax())
     result.warnings.append(
-        f"num_pg_by_osd disagrees with the map for {counted(int((errors > _MAX_COUNT_ERROR).sum()), 'OSD')}, by up to "
+        f"num_pg_by_osd disagrees with the map for {pluralize(int((errors > _MAX_COUNT_ERROR).sum()), 'OSD')}, by up to "
         f"{errors[worst]:,} groups ({disks[worst].name}). Further upmaps of the pool {pool.record.name:.60} follow it."
     )
     targets = pool.count_groups().astype(np.float64)
@@ -377,7 +377,9 @@ def _account_for_deviation(record: PoolRecord, result: Imported) -> None:
 def _account_for_pools(records: Sequence[PoolRecord], other_names: Sequence[str], result: Imported) -> None:
     upmap_count = sum(len(pairs) for record in records for pairs in record.upmaps.values())
     weight_set = ", and a weight set" if any(record.weights for record in records) else ""
-    result.read.append(f"The CRUSH map, with the reweights of the OSDs and {counted(upmap_count, 'upmap')}{weight_set}.")
+    result.read.append(
+        f"The CRUSH map, with the reweights of the OSDs and {pluralize(upmap_count, 'upmap')}{weight_set}."
+    )
     if len(records) > 1:
         names = some(record.name for record in sorted(records[1:], key=lambda record: -record.raw_bytes))
         result.read.append(f"Other pools that add to the fill of these disks (choose one with --pool): {names}.")

@@ -20,7 +20,7 @@ from feitian_sim.experiments.importers.layout import MAX_FILL, safe_name, some
 from feitian_sim.experiments.importers.present import DataAmount, OtherDisks, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.number_format import format_quantity, pluralize
 from feitian_sim.pangu.redundancy import Redundancy
 
 #: The class of a disk that has none.
@@ -143,8 +143,8 @@ def describe_state(
 def _describe_disks(disks: Sequence[Disk]) -> str:
     classes = sorted({disk.device_class for disk in disks})
     if classes == [NO_CLASS]:
-        return f"{counted(len(disks), 'disk')} without a class"
-    return f"{counted(len(disks), 'disk')} of class {some(classes) if len(classes) > 5 else join_words(classes)}"
+        return f"{pluralize(len(disks), 'disk')} without a class"
+    return f"{pluralize(len(disks), 'disk')} of class {some(classes) if len(classes) > 5 else join_words(classes)}"
 
 
 def _describe_absent(disks: Sequence[Disk]) -> str:
@@ -203,7 +203,7 @@ def _describe_groups(groups: _Groups) -> str:
     if groups.unknown:
         clauses.append(describe_count(groups.unknown, "group", "in an unknown state"))
     scope = "this pool" if groups.is_of_pool else "the whole cluster (all pools)"
-    return f"Of the {counted(groups.total, 'placement group')} of {scope}, {join_words(clauses)}."
+    return f"Of the {pluralize(groups.total, 'placement group')} of {scope}, {join_words(clauses)}."
 
 
 def _describe_mapped_groups(pool: ChosenPool, lacking_groups: int) -> str:
@@ -211,7 +211,7 @@ def _describe_mapped_groups(pool: ChosenPool, lacking_groups: int) -> str:
     needed = max(pool.min_size or 0, pool.scheme.data_count)
     unreadable = sum(count < needed for count in pool.live_counts)
     clauses = _list_group_clauses(unreadable=unreadable, degraded=lacking_groups - unreadable)
-    total = counted(len(pool.live_counts), "placement group")
+    total = pluralize(len(pool.live_counts), "placement group")
     return f"Of the {total} of this pool, according to the CRUSH map, {join_words(clauses)}."
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from feitian_sim.experiments.importers.dump import Field
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 
 _HEADER = re.compile(r"\s*ID\s+(?:CLASS\s+)?WEIGHT\s")
 _NUMBER = r"\d{1,15}(?:\.\d{1,15})?"
@@ -116,7 +116,7 @@ def _check_sizes(rows: list[tuple[int, re.Match[str]]], nodes: list[dict[str, An
         if "children" in node and size_kib - step_kib > sum(max_kib[child] for child in node["children"]):
             raise ScenarioError(
                 f"{path}:{number}: the SIZE of {node['type']} {node['name']:.60} is more than that of its "
-                f"{counted(len(node['children']), 'row')}, so rows are missing: {_REMEDY}"
+                f"{pluralize(len(node['children']), 'row')}, so rows are missing: {_REMEDY}"
             )
 
 

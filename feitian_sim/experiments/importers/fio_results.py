@@ -8,7 +8,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from feitian_sim.experiments.importers.dump import Field, read_json
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 
 _COMMAND = "fio --output-format=json"
 _PATTERNS = ("read", "write", "rw", "readwrite", "randread", "randwrite", "randrw")
@@ -44,7 +44,7 @@ class Measurement:
     def label(self) -> str:
         """The pattern, block size and depth, in fio's terms."""
         pattern = "rand" * self.is_random + ("rw" if all(self.rates) else "read" if self.rates[0] else "write")
-        sizes = dict.fromkeys(rounded_size(size) for size in self.sizes if size)
+        sizes = dict.fromkeys(format_rounded_size(size) for size in self.sizes if size)
         return f"{pattern} {','.join(sizes)} depth {self.depth}"
 
 

@@ -25,7 +25,7 @@ from feitian_sim.experiments.importers.layout import (
 )
 from feitian_sim.experiments.importers.present import NEGLIGIBLE_RATIO, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 
@@ -300,7 +300,7 @@ def _describe_state(
         details.append(f"The datanodes in service are {describe_fill(fill_ratio)} on average.")
     return PresentState(
         subject="the cluster",
-        headline=f"Present state of the HDFS cluster of {counted(len(nodes), 'datanode')}: {dead}.",
+        headline=f"Present state of the HDFS cluster of {pluralize(len(nodes), 'datanode')}: {dead}.",
         details=(*details, *data.sentences),
         is_healed=is_healed and not (needs_restoring or data.sentences),
         has_real_amount=data.is_known,

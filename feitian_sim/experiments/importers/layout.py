@@ -15,7 +15,7 @@ from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.hardware.machine_list import RESERVED
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
@@ -125,7 +125,7 @@ def describe_shared_replicas(host_bytes: Sequence[float], capacity_bytes: float,
 def refuse_shared_replicas(scheme: Redundancy, host_count: int) -> NoReturn:
     """Raise ScenarioError for a rule that puts its replicas on fewer hosts."""
     raise ScenarioError(
-        f"{_NO_SHARED_REPLICAS}: the rule puts {scheme.width} replicas on the {counted(host_count, 'host')} of the dump, "
+        f"{_NO_SHARED_REPLICAS}: the rule puts {scheme.width} replicas on the {pluralize(host_count, 'host')} of the dump, "
         "and the simulator needs a host for each replica"
     )
 
@@ -164,7 +164,7 @@ class Shortage:
 
     @property
     def _need(self) -> str:
-        return f"{self.scheme.name} needs {counted(self.needed_count, self.kind)}"
+        return f"{self.scheme.name} needs {pluralize(self.needed_count, self.kind)}"
 
 
 def _unique(names: Sequence[str], column: str, result: Imported, others: Iterable[str] = ()) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.number_format import format_quantity, pluralize
 
 #: A share of the data that is too small to report. Metadata and rounding cause such differences.
 NEGLIGIBLE_RATIO = 0.01
@@ -53,7 +53,7 @@ def describe_count(count: int, noun: str, state: str) -> str:
     """Return a clause such as ``no disk is down``, ``1 disk is down`` or ``2 disks are down``."""
     if not count:
         return f"no {noun} is {state}"
-    return f"{counted(count, noun)} {'is' if count == 1 else 'are'} {state}"
+    return f"{pluralize(count, noun)} {'is' if count == 1 else 'are'} {state}"
 
 
 def describe_fill(fill_ratio: float | None) -> str:

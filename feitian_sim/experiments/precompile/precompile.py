@@ -14,7 +14,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.confinement import write_file
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.jit.compiled import compiling, find_cache_folder, hash_values
+from feitian_sim.kernel.jit.compiled import find_cache_folder, hash_values, set_compile_mode
 
 _PACKAGE = Path(__file__).absolute().parents[2]
 
@@ -49,7 +49,7 @@ def compile_loops(notify: Callable[[str], None]) -> None:
     # Taken first, so that an edit during the compilation outdates the stamp.
     code_hash = _hash_code()
     scenarios = [load_text(text) for text in list_scenarios()]
-    with compiling("always"):
+    with set_compile_mode("always"):
         for number, loaded in enumerate(scenarios, 1):
             notify(f"step {number} of {len(scenarios)}: {loaded.scenario.name.replace('-', ' ')}")
             build(loaded).run()

@@ -17,7 +17,7 @@ import numpy as np
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
 from feitian_sim.kernel.measures.columns import view
-from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, binned_kinds
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, list_binned_kinds
 from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
 from feitian_sim.kernel.measures.tables import Column, open_columns
 from feitian_sim.kernel.measures.unfinished import Violated
@@ -97,7 +97,7 @@ class FactLookup:
 
     def binned(self) -> list[str]:
         """The kinds of requests of which the run recorded only histograms."""
-        return binned_kinds(self._kinds)
+        return list_binned_kinds(self._kinds)
 
     def examples(self) -> list[tuple[str, str]]:
         """Suggest ``feitian why`` options: a violation, each load's slowest and first failed request, the longest job."""

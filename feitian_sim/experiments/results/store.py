@@ -39,7 +39,7 @@ from feitian_sim.experiments.results.ownership import (
     read_recorded_hashes,
 )
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.signals import deferred
+from feitian_sim.kernel.signals import defer_signals
 
 #: Minimum free disk space for a run: enough for a small run with its figures.
 MIN_FREE_BYTES = 16 << 20
@@ -145,7 +145,7 @@ class StagedFolder:
 
     def commit(self, *, has_same_results: bool = False) -> Path:
         """Move the complete folder into place. ``has_same_results``: whether ``final`` has these results already."""
-        with wrapping_os_errors(self.final), deferred():
+        with wrapping_os_errors(self.final), defer_signals():
             self._preserve(self.final, has_same_results=has_same_results)
             self._preserve(self.interrupted)
             _move_whole(self._root, self.path.name, self.final.name, self._replaced.name)
@@ -155,7 +155,7 @@ class StagedFolder:
 
     def keep_interrupted(self) -> None:
         """Move the finished runs to ``<folder>.interrupted``, which cannot be mistaken for a complete result."""
-        with wrapping_os_errors(self.interrupted), deferred():
+        with wrapping_os_errors(self.interrupted), defer_signals():
             self._preserve(self.interrupted)
             remove(self._root, self.interrupted.name)
             move(self._root, self.path.name, self.interrupted.name)

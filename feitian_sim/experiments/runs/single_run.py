@@ -27,9 +27,9 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
-from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
+from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, reduce_gc
 from feitian_sim.kernel.facts import FactBus
-from feitian_sim.kernel.jit.forecast import tracking_run
+from feitian_sim.kernel.jit.forecast import track_run
 from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.tracing.causes import Causes
@@ -109,11 +109,11 @@ def run_once(
         platform.sim.probes.append(notify)
 
     # Around both, since the collector would search all that was built between the two.
-    with less_collection():
+    with reduce_gc():
         with ACTIVITY.doing("setting up the cluster and its data"):
             platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
         try:
-            with tracking_run(lambda: platform.sim.now / max(1, loaded.scenario.duration)):
+            with track_run(lambda: platform.sim.now / max(1, loaded.scenario.duration)):
                 ran = platform.run(
                     keep_violated=keep_violated, prepare=prepare, may_refine=may_refine, needed_values=needed_values
                 )

@@ -30,7 +30,7 @@ from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.jit.forecast import start_task
-from feitian_sim.kernel.signals import deferred
+from feitian_sim.kernel.signals import defer_signals
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, recording
@@ -187,7 +187,7 @@ def run_task(task: Task) -> Outcome:
                 loaded = replace(loaded, preset_keys=dict(task.preset_keys) | loaded.preset_keys)
             utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
             segments = list_segment_rows(done)
-            with wrapping_os_errors(task.folder), deferred():
+            with wrapping_os_errors(task.folder), defer_signals():
                 write_utilisation(make_folder(staged.parent, staged.name), utilisation)
                 write_segments(staged, segments)
                 if reads is not None:
@@ -261,7 +261,7 @@ class DocumentTask:
             except (ScenarioError, SimulatedError) as error:
                 return str(error)
             text = json.dumps(document, indent=2)
-            with deferred():
+            with defer_signals():
                 write_file(staged, self.file_name, text + "\n")
                 publish(staged, self.folder, "", {"cpu_seconds": round(process_time() - started_s, 3)})
         return dict(json.loads(text))

@@ -10,7 +10,7 @@ from feitian_sim.experiments.sensitivity.findings import Change, Effect, Finding
 from feitian_sim.experiments.settings import DEFAULT, STATED
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize, join_words
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.number_format import format_quantity, pluralize
 
 _THRESHOLD = format_quantity(MIN_CHANGE, "ratio")
 _MAX_UPSETS = 3
@@ -107,7 +107,7 @@ def _describe_ranking(findings: Findings) -> list[str]:
         return [f"{ranking} survives every change of one setting that was tried{caveat}."]
     verdict = "may not survive" if upsets[0].outcome == "unknown" else "does not survive"
     return [
-        f"{ranking} {verdict} {counted(len(upsets), 'change')}.",
+        f"{ranking} {verdict} {pluralize(len(upsets), 'change')}.",
         *(describe_upset(findings, upset) for upset in upsets[:_MAX_UPSETS]),
         *([f"--all lists all {len(upsets)} changes."] if len(upsets) > _MAX_UPSETS else []),
     ]

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, read_diagnostics
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.limitations import select_names
 
 #: Further variants are only counted.
@@ -111,5 +111,5 @@ def _format_scope(occurrences: Sequence[_Occurrence], run_counts: Mapping[Basis,
         phrase = f"with {join_words(agreeing)}"
         phrases.append(phrase if count == runs else f"in {count} of {runs} runs {phrase}")
     if len(counts) > _MAX_NAMED_VARIANTS:
-        phrases.append(f"with {counted(len(counts) - _MAX_NAMED_VARIANTS, 'more variant')}")
+        phrases.append(f"with {pluralize(len(counts) - _MAX_NAMED_VARIANTS, 'more variant')}")
     return ", and ".join(phrases)

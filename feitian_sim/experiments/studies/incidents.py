@@ -124,7 +124,7 @@ def _sum_capacities(cluster: ClusterConfig, incident: Incident) -> Counter[str]:
     zone_names = cluster.zone_names
     power_domains = places(cluster, {}).power_domain_of
     capacities: Counter[str] = Counter()
-    for name, kind in cluster.inventory.named():
+    for name, kind in cluster.inventory.list_servers():
         if incident is Incident.DISK:
             for index, disk in enumerate(kind.machine.disk_configs):
                 capacities[f"{name}/d{index}"] = disk.capacity
@@ -165,6 +165,6 @@ def is_unfinished(metrics: Mapping[str, float], duration_metric: str = AT_RISK) 
 
 def count_overwritten_files(scenario: Scenario, writer: WriteLoad, data_bytes: int) -> int:
     """Return the ``overwrite_after`` with which a write load does not fill the disks, however long the run is."""
-    files = math.ceil(_OVERWRITTEN * data_bytes / writer.file_size.expected())
+    files = math.ceil(_OVERWRITTEN * data_bytes / writer.file_size.compute_mean())
     is_unread = all(getattr(other, "over", "dataset") == "dataset" for other in scenario.load)
     return min(files, _MAX_UNREAD_FILES) if is_unread else files

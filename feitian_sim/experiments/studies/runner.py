@@ -47,7 +47,7 @@ from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.resolved import resolved_overrides
 
@@ -265,7 +265,7 @@ class _Runner:
         done, count = len(self._context.outcomes), len(self._variants)
         if self._kind.is_search:
             # A search does not know its length, so its share only approaches the end.
-            return Step(1 - 0.97**done, f"{self._context.phase or 'searching'}: {counted(done, 'run')} finished")
+            return Step(1 - 0.97**done, f"{self._context.phase or 'searching'}: {pluralize(done, 'run')} finished")
         phase = self._context.phase or "simulating"
         return Step(done / count, f"{phase}: {done} of {count} runs finished" if count > 1 else phase)
 
@@ -299,7 +299,7 @@ class _Runner:
             remove_unfinished(folder.path)
             runs = [run for run in finished_runs(folder.path) if run.name.startswith("run=")]
             if runs:
-                error.add_note(f"{counted(len(runs), 'finished run')} can be found in {folder.path}")
+                error.add_note(f"{pluralize(len(runs), 'finished run')} can be found in {folder.path}")
             else:
                 remove(folder.path, "runs")
 

@@ -27,7 +27,7 @@ from feitian_sim.experiments.studies.labels import Detail, choose_detail, descri
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, diagnose_problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
@@ -197,7 +197,7 @@ class Study:
         for point, variant in self.variants.items():
             pangu = variant.scenario.pangu
             if pangu and pangu.dataset and "bytes" not in (variant.data["pangu"].get("dataset") or {}):
-                sizes[point.choice.name] = rounded_size(pangu.dataset.bytes)
+                sizes[point.choice.name] = format_rounded_size(pangu.dataset.bytes)
                 schemes.add(pangu.scheme.name)
         if len(schemes) < 2 or len(set(sizes.values())) < 2:
             return ()

@@ -15,7 +15,7 @@ from feitian_sim.faults.targets import candidates, members_of, unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.settings.types import Names
 
 _SIDES = " | "
@@ -102,7 +102,9 @@ class NetworkPartition(Fault):
             return []
         fewest = _FEWEST.get(self.split or "", 0)
         if names and len(names) < fewest:
-            return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {counted(fewest, 'machine')}"]
+            return [
+                f"split: {self.split} cuts no machine off among {len(names)}: it needs {pluralize(fewest, 'machine')}"
+            ]
         return []
 
     @property

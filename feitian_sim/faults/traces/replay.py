@@ -287,7 +287,7 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
 
 def _servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
     """Return the name and the number of disks of each server, grouped by rack."""
-    names = (name for name, _ in cluster.inventory.named())
+    names = (name for name, _ in cluster.inventory.list_servers())
     return [[(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.by_rack()]
 
 

@@ -109,7 +109,7 @@ class TaskPlan:
         """The mean computing time of an instance, without the time for its bytes."""
         if isinstance(self.time_ns, tuple):
             return sum(self.time_ns) / len(self.time_ns)
-        return self.time_ns if isinstance(self.time_ns, int) else self.time_ns.expected()
+        return self.time_ns if isinstance(self.time_ns, int) else self.time_ns.compute_mean()
 
 
 @record

@@ -52,7 +52,7 @@ def _count_splits(task: TaskConfig, pangu: PanguConfig | None, split_bytes: int 
     """Return the splits of a task's input, by default its chunks. A path with a wildcard counts as one file."""
     if task.input is None or pangu is None or pangu.dataset is None:
         return 0.0
-    size_bytes = task.input.bytes or len(task.input.files) * pangu.dataset.file_size.expected()
+    size_bytes = task.input.bytes or len(task.input.files) * pangu.dataset.file_size.compute_mean()
     return size_bytes / (split_bytes or pangu.chunk_size)
 
 
@@ -65,7 +65,7 @@ def _estimate_s(job: JobDescription, fuxi: FuxiConfig, pangu: PanguConfig | None
     for name, task in job.tasks.items():
         for source, edge in task.after.items():
             output = job.tasks[source].output
-            if edge.pattern not in ("shuffle", "broadcast") or not (output.ratio or output.bytes.expected()):
+            if edge.pattern not in ("shuffle", "broadcast") or not (output.ratio or output.bytes.compute_mean()):
                 continue
             pairs = instances[name] * min(instances[source], servers)
             if not fuxi.is_batched and pairs <= fuxi.jobs.shuffle.bundle_above:

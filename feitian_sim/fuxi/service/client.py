@@ -192,7 +192,7 @@ class ServiceClient:
 
     def _recheck(self, requested: _PendingRequest) -> None:
         timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._waited_too_long, requested)
-        self._waiting[requested] = self.sim.queued(self._request), timer
+        self._waiting[requested] = self.sim.mark_queued(self._request), timer
         self._read()
 
     def _waited_too_long(self, requested: _PendingRequest) -> None:

@@ -11,7 +11,7 @@ from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import lengths
 from feitian_sim.kernel.measures.metric import AtLeast, Measured, Metric, Tables, count, rows
 from feitian_sim.kernel.measures.stalled import silent_since_s
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 
 _LOADED, _UNLOADED, _MOVED = "fuxi.partition_loaded", "fuxi.partition_unloaded", "fuxi.partition_moved"
 _STARTED = "fuxi.service_started"
@@ -328,11 +328,13 @@ def find_degraded(tables: Tables) -> Iterator[Diagnostic]:
     for app in wanted_services(tables):
         if gaps := unserved(tables, app):
             yield create_degraded(
-                "keys-unserved", f"at the end, service {app} has {counted(len(gaps), 'unserved key range')}", subject=app
+                "keys-unserved",
+                f"at the end, service {app} has {pluralize(len(gaps), 'unserved key range')}",
+                subject=app,
             )
         wanted = rows(tables.columns("fuxi.units_wanted"), app=app, awaits_machines=True)
         if wanted and (wanted["since_s"] < silent_since_s(tables)).any():
-            workers = counted(int(wanted["count"].sum()), "worker")
+            workers = pluralize(int(wanted["count"].sum()), "worker")
             yield create_degraded(
                 "workers-missing", f"at the end, service {app} lacks {workers} while a machine is down", subject=app
             )

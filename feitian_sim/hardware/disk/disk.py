@@ -249,15 +249,15 @@ class Disk:
         """
         if self.works:
             if self.account is not None and ticket is not None:
-                ticket.on_start.append(partial(self.account.moved, owner, size_bytes))
+                ticket.on_start.append(partial(self.account.record_bytes, owner, size_bytes))
             elif self.account is not None:
-                self.account.moved(owner, size_bytes)
+                self.account.record_bytes(owner, size_bytes)
             transfer_ns = _transfer_ns(size_bytes, self.config.read_bandwidth)
             overlap_ns = min(transfer_ns, _transfer_ns(size_bytes, send_bps)) if send_bps else 0
             access = Access(size_bytes, transfer_ns, place, 0, overlap_ns, is_read=True)
-            ended = (access, self._sim.now, owner, callback, args)
+            on_ended = (access, self._sim.now, owner, callback, args)
             self._queue.request(
-                self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *ended,
+                self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *on_ended,
                 ticket=ticket, may_reorder=self._queue.note_read(place, size_bytes),
             )  # fmt: skip
 
@@ -274,7 +274,7 @@ class Disk:
         if self.failed or not self.machine.up or not owner.alive:
             return
         if self.account is not None:
-            self.account.moved(owner, size_bytes)
+            self.account.record_bytes(owner, size_bytes)
         if self.unsynced_bytes + size_bytes <= self.config.cache:
             self.unsynced_bytes += size_bytes
             if self._cache_syncs is not None and size_bytes:
@@ -282,9 +282,12 @@ class Disk:
             if callback is not None:
                 owner.call_later(0, callback, *args)
         else:
-            access, ended = partial(self._write_back, size_bytes), ("write", owner, callback or _taken, args)
+            access, on_ended = (
+                partial(self._write_back, size_bytes),
+                ("write", owner, callback or _ignore_completion, args),
+            )
             transfer_ns = _transfer_ns(size_bytes, self.config.write_bandwidth)
-            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, self._end_io, *ended)
+            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, self._end_io, *on_ended)
             self._overflow = job
 
     def _write_back(self, size_bytes: int, extra_ns: int = 0) -> Access:
@@ -307,10 +310,10 @@ class Disk:
             size_bytes, self._destage_bytes = self._destage_bytes, 0
             return self._write_back(size_bytes)
 
-        def written() -> None:
+        def on_written() -> None:
             self.unsynced_bytes -= size_bytes
 
-        self._queue.request(self.write_links[-1], "background", 0, access, self.network.disk_owner, written)
+        self._queue.request(self.write_links[-1], "background", 0, access, self.network.disk_owner, on_written)
 
     # Transfers
 
@@ -366,11 +369,11 @@ class Disk:
             if network.is_traced and not is_bulk:
                 self.trace(link, size_bytes, flow.place, flow.start_ns, ahead_ns=delay_ns + transfer_ns)
 
-        def ended() -> None:
+        def on_ended() -> None:
             if has_started and not is_bulk:
                 network.count_bytes(READ_LINK if is_read else WRITE_LINK, size_bytes)
                 if self.account is not None:
-                    self.account.transferred(flow.owner, size_bytes)
+                    self.account.record_transfer(flow.owner, size_bytes)
             if is_cached:
                 self.unsynced_bytes -= size_bytes
 
@@ -383,7 +386,7 @@ class Disk:
                 ticket.on_withdraw.append(partial(self._held.pop, (flow, link), None))
         traffic_class = "background" if is_cached else flow.traffic_class
         self._queue.request(
-            self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended,
+            self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, on_ended,
             ticket=ticket, may_reorder=is_read and not is_bulk and self._queue.note_read(flow.place, size_bytes),
         )  # fmt: skip
 
@@ -434,7 +437,7 @@ class Disk:
             owner.run(on_done)
             return
 
-        def moved(_: object) -> None:
+        def on_moved(_: object) -> None:
             self.add_moves(times)
             on_done()
 
@@ -447,7 +450,7 @@ class Disk:
             weight=weight,
             traffic_class=traffic_class,
             owner=owner,
-            on_done=moved,
+            on_done=on_moved,
             on_fail=lambda _flow, reason: on_fail(reason),
         )
 
@@ -461,14 +464,16 @@ class Disk:
         if self.failed or not self.machine.up:
             return None
         covered: Covered = {}
-        ended = (self._synced, covered, owner, callback, args)
+        on_ended = (self._on_synced, covered, owner, callback, args)
         overflow = self._overflow
         if self._cache_syncs is not None and (overflow is None or not self._queue.has(overflow)):
-            job = self._cache_syncs.submit(partial(self._cache_sync_ns, covered), owner, *ended)
+            job = self._cache_syncs.submit(partial(self._cache_sync_ns, covered), owner, *on_ended)
         else:
             commit_ns = commit_seeks * self.config.commit_seek_ns
             access = partial(self._sync, covered, commit_ns, self._sim.now)
-            job = self._queue.request(self.write_links[-1], "normal" if commit_ns else "online", 0, access, owner, *ended)
+            job = self._queue.request(
+                self.write_links[-1], "normal" if commit_ns else "online", 0, access, owner, *on_ended
+            )
         if job is not None:
             # A paused process is notified later; the data is on the disk already.
             job.at_once = True
@@ -478,7 +483,7 @@ class Disk:
         """Like :meth:`sync`, for one journal on a fast device that fails together with the disk."""
         if self.works:
             covered = {journal.name: (journal.appended_count, journal.generation)}
-            owner.call_later(CACHE_SYNC_NS, self._synced, covered, owner, callback, args)
+            owner.call_later(CACHE_SYNC_NS, self._on_synced, covered, owner, callback, args)
 
     def write_through(
         self, journal: Journal, size_bytes: int, owner: Owner, callback: Callable[..., object], *args: Any
@@ -489,24 +494,26 @@ class Disk:
         the access follows in the background.
         """
         if self.account is not None:
-            self.account.moved(owner, size_bytes)
+            self.account.record_bytes(owner, size_bytes)
         transfer_ns = _transfer_ns(size_bytes, self.config.write_bandwidth)
-        ended = (self._synced, {journal.name: (journal.appended_count, journal.generation)}, owner, callback, args)
+        on_ended = (self._on_synced, {journal.name: (journal.appended_count, journal.generation)}, owner, callback, args)
         cache = self._cache_syncs if self.unsynced_bytes + size_bytes <= self.config.cache else None
 
         def access() -> Access:
             self.network.count_bytes(WRITE_LINK, size_bytes)
             return Access(size_bytes, transfer_ns, None, self._late_ns() if cache is None and self._sim.delays else 0)
 
-        def written() -> None:
+        def on_written() -> None:
             self.unsynced_bytes -= size_bytes
 
         if cache is None:
-            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, *ended)
+            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, *on_ended)
         else:
             self.unsynced_bytes += size_bytes
-            self._queue.request(self.write_links[-1], "background", transfer_ns, access, self.network.disk_owner, written)
-            job = cache.submit(partial(self._cache_sync_ns, {}), owner, *ended)
+            self._queue.request(
+                self.write_links[-1], "background", transfer_ns, access, self.network.disk_owner, on_written
+            )
+            job = cache.submit(partial(self._cache_sync_ns, {}), owner, *on_ended)
         if job is not None:
             job.at_once = True
 
@@ -530,14 +537,14 @@ class Disk:
 
     def _late_ns(self) -> int:
         """The injected delay of a sync that starts now, before the disk's slowdown, which must not multiply it."""
-        return int(self._sim.injected_delay_ns("sync", self.machine.name, self._sim.now) / self.slow_factor)
+        return int(self._sim.get_injected_delay_ns("sync", self.machine.name, self._sim.now) / self.slow_factor)
 
     def _cover(self, covered: Covered) -> None:
         for name, journal in self._journals.items():
             if not journal.is_settled:
                 covered[name] = (journal.appended_count, journal.generation)
 
-    def _synced(self, covered: Covered, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
+    def _on_synced(self, covered: Covered, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
         if self.trouble.active and self.trouble.sync_fails():
             for name, (count, generation) in covered.items():
                 self._journals[name].lose_unsynced(count, generation)
@@ -678,9 +685,9 @@ class Disk:
         if self.failed:
             return
         self._empty()
-        self._damaged("wiped", "everything")
+        self._report_damage("wiped", "everything")
         if self.contents is not None:
-            self.contents.lost()
+            self.contents.discard_all()
 
     def _empty(self) -> None:
         self.incarnation += 1
@@ -703,7 +710,7 @@ class Disk:
         for daemon in self.daemons:
             daemon.disk_failed()
         if self.contents is not None:
-            self.contents.lost()
+            self.contents.discard_all()
         if self.machine.on_disks is not None:
             self.machine.on_disks()
 
@@ -723,12 +730,12 @@ class Disk:
     def rot(self, uniform: float) -> str | None:
         """Silently corrupt data chosen by the random number ``uniform``; describe it, or return None if empty."""
         what = None if self.contents is None or self.failed else self.contents.rot(uniform)
-        return self._damaged("rot", what)
+        return self._report_damage("rot", what)
 
     def sector_error(self, uniform: float) -> str | None:
         """Make data chosen by the random number ``uniform`` unreadable; describe it, or return None if empty."""
         what = None if self.contents is None or self.failed else self.contents.sector_error(uniform)
-        return self._damaged("sector-error", what)
+        return self._report_damage("sector-error", what)
 
     def durable_records(self) -> list[tuple[Journal, int]]:
         """List every durable record as a (journal, position) pair."""
@@ -742,13 +749,13 @@ class Disk:
             return None
         journal, position = records[int(uniform * len(records))]
         journal.lose(position)
-        return self._damaged("lost-write", f"record {journal.cut_count + position} of {journal.name}")
+        return self._report_damage("lost-write", f"record {journal.cut_count + position} of {journal.name}")
 
     def damaged(self, damage: str, what: str | None) -> str | None:
         """Publish a fact that the stored data ``what`` was damaged; does nothing if ``what`` is None."""
-        return self._damaged(damage, what)
+        return self._report_damage(damage, what)
 
-    def _damaged(self, damage: str, what: str | None) -> str | None:
+    def _report_damage(self, damage: str, what: str | None) -> str | None:
         if what is not None:
             self.trouble.damage_counts[damage] = self.trouble.damage_counts.get(damage, 0) + 1
             self._sim.emit(DiskDamaged(self.name, damage, what))
@@ -768,7 +775,7 @@ class Disk:
         self._set_links()
 
 
-def _taken() -> None:
+def _ignore_completion() -> None:
     """The default callback of a write that no process waits for."""
 
 

@@ -100,7 +100,7 @@ class Journal:
         if owner.alive and self._disk.works:
             self._disk.admit(size_bytes)
             self._records.append(record)
-            self._disk.write_through(self, size_bytes, owner, self._synced, owner, callback, args)
+            self._disk.write_through(self, size_bytes, owner, self._on_synced, owner, callback, args)
 
     def sync(self, owner: Owner, callback: Callable[..., object], *args: Any) -> None:
         """Make everything appended before durable, then call ``callback(*args)``.
@@ -112,18 +112,18 @@ class Journal:
             # its next sync.
             owner.call_later(0, self._disk.stop, owner, "sync")
         elif self.is_in_nvram:
-            self._disk.sync_nvram(self, owner, self._synced, owner, callback, args)
+            self._disk.sync_nvram(self, owner, self._on_synced, owner, callback, args)
         else:
-            self._disk.sync(owner, self._synced, owner, callback, args)
+            self._disk.sync(owner, self._on_synced, owner, callback, args)
 
-    def _synced(self, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
+    def _on_synced(self, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
         if self._outcomes and self.has_failed:
             # Another process's sync failed meanwhile and lost what this one should have made durable.
             self._disk.stop(owner, "sync")
         else:
             callback(*args)
 
-    def found(self, records: Iterable[object]) -> None:
+    def preload(self, records: Iterable[object]) -> None:
         """Fill an empty journal with records that are durable from the start, as if written long ago."""
         assert not self._records, f"{self.name} has been written"
         self._records.extend(records)

@@ -333,7 +333,7 @@ DISKS: Mapping[str, DiskConfig] = MappingProxyType(
 ASSUMED_VALUES = (("hdd-20tb", "seek"), ("nvme-8tb", "seek"))
 
 
-def known_disk(value: str | DiskConfig) -> str | DiskConfig:
+def check_disk(value: str | DiskConfig) -> str | DiskConfig:
     """Validate and return a disk setting. Raises ValueError for an unknown preset name."""
     if isinstance(value, str) and value not in DISKS:
         raise ValueError(
@@ -359,8 +359,8 @@ class DiskGroup(StrictModel):
 
     @field_validator("disk")
     @classmethod
-    def _known_disk(cls, value: str | DiskConfig) -> str | DiskConfig:
-        return known_disk(value)
+    def _check_disk(cls, value: str | DiskConfig) -> str | DiskConfig:
+        return check_disk(value)
 
     @property
     def config(self) -> DiskConfig:

@@ -140,19 +140,19 @@ class Flow:
     @property
     def carried_bytes(self) -> int:
         """The bytes that it has carried until now; reading changes nothing."""
-        return self._engine.carried_by(self) if self.active else self.final_bytes
+        return self._engine.compute_carried_bytes(self) if self.active else self.final_bytes
 
     def cancel(self) -> None:
         """End the flow without calling back. Does no harm when it has ended.
 
-        A dead owner's flow ends only by :meth:`owner_died`: while the owner's generators are closed nothing can be
+        A dead owner's flow ends only by :meth:`on_owner_died`: while the owner's generators are closed nothing can be
         scheduled.
         """
         if self.active and (self.owner is None or self.owner.alive):
             self._engine.drop(self)
             self._notify_observer()
 
-    def owner_died(self) -> None:
+    def on_owner_died(self) -> None:
         """End the flow because its owner died."""
         if self.active:
             self._engine.drop(self)
@@ -184,11 +184,11 @@ class Flow:
 class Accounting(Protocol):
     """Observer of flows, which is notified of the start and end of each."""
 
-    def started(self, flow: Flow) -> None:
+    def on_flow_started(self, flow: Flow) -> None:
         """A flow has started."""
         ...
 
-    def ended(self, flow: Flow) -> None:
+    def on_flow_ended(self, flow: Flow) -> None:
         """A flow is about to end."""
         ...
 
@@ -286,16 +286,16 @@ class FlowEngine:
         flow.traffic_class, flow.streams = traffic_class, streams
         flow.is_seeking = is_seeking
         if self.accounting is not None:
-            self.accounting.started(flow)
+            self.accounting.on_flow_started(flow)
         if traffic_class == "background" and self.background is not None:
-            self.background.started(flow)
+            self.background.on_flow_started(flow)
         if blocked:
             self._slots.limit(flow.slot, 0.0)
         if owner is not None:
-            owner.on_death(flow.owner_died)
+            owner.on_death(flow.on_owner_died)
         way_ns = links.way_ns(path)
         if links.delay_ns:
-            way_ns += links.added_ns(path)
+            way_ns += links.sum_fault_delays_ns(path)
         if holds:
             flow.holds = holds
             flow.ready_ns = flow.arrival_ns = sim.now + way_ns
@@ -303,7 +303,7 @@ class FlowEngine:
             self._await(flow, sim.now + way_ns)
         else:
             self._line_up(flow)
-            self._flows_changed()
+            self._on_flows_changed()
         return flow
 
     def release(self, flow: Flow, link: int, delay_ns: int) -> None:
@@ -401,14 +401,14 @@ class FlowEngine:
 
     def drop(self, flow: Flow) -> None:
         """Remove a flow that was cancelled or has failed."""
-        self._remove(flow, self.carried_by(flow))
+        self._remove(flow, self.compute_carried_bytes(flow))
 
     def _remove(self, flow: Flow, sent: int) -> None:
         self._count(self._sent, self.busy_s, flow, sent)
         if flow.traffic_class == "background" and self.background is not None:
-            self.background.ended(flow)
+            self.background.on_flow_ended(flow)
         if self.accounting is not None:
-            self.accounting.ended(flow)
+            self.accounting.on_flow_ended(flow)
         slot, flow.slot = flow.slot, -1
         flow.final_bytes = sent
         del self._flows[slot]
@@ -416,7 +416,7 @@ class FlowEngine:
             shared.leave(slot, sent)
         self._stall_budgets.pop(slot, None)
         if flow.owner is not None:
-            flow.owner.forget_death(flow.owner_died)
+            flow.owner.forget_death(flow.on_owner_died)
         if self._moving.pop(slot, None) is None:
             # None of its bytes had arrived, so it took nothing from other flows.
             self._slots.release(slot)
@@ -434,16 +434,16 @@ class FlowEngine:
             self._ended.append(slot)
         if flow.stall is not None:
             self._fault_free(flow, slot)
-        self._flows_changed()
+        self._on_flows_changed()
 
-    def _flows_changed(self) -> None:
+    def _on_flows_changed(self) -> None:
         """Schedule a rate computation, now or after ``rate_delay``, because flows have started or ended."""
         if not self._delay_ns:
             self.solve_soon()
         elif self._later is None and not self.sim.is_suppressed:
             self._later = self.sim.timer(self._delay_ns, self._solve)
 
-    def carried(self) -> dict[str, Carried]:
+    def sum_carried(self) -> dict[str, Carried]:
         """Bytes carried so far by each class of link, and their energy; reading changes nothing."""
         self._add_by_class(self._carried, self._sent)
         self._sent.clear()
@@ -461,7 +461,7 @@ class FlowEngine:
         """Add the time that active flows have taken of each link to ``busy_s``; return their bytes by link."""
         by_link: defaultdict[int, int] = defaultdict(int)
         for flow in self._flows.values():
-            self._count(by_link, busy_s, flow, self.carried_by(flow))
+            self._count(by_link, busy_s, flow, self.compute_carried_bytes(flow))
         return by_link
 
     def _count(self, by_link: defaultdict[int, int], busy_s: defaultdict[int, float], flow: Flow, sent: int) -> None:
@@ -531,12 +531,12 @@ class FlowEngine:
 
     def sum_progress(self, slots: Iterable[int]) -> float:
         """Return the bytes that the flows in ``slots`` have carried, less all that :meth:`set_back` has taken."""
-        flows, remaining, now_ns = self._flows, self._slots.remaining, self.sim.now
+        flows, remaining, now_ns = self._flows, self._slots.compute_remaining_bytes, self.sim.now
         return plain_sum([flows[slot].size_bytes - remaining(slot, now_ns) for slot in slots])
 
-    def carried_by(self, flow: Flow) -> int:
+    def compute_carried_bytes(self, flow: Flow) -> int:
         """Bytes that an active flow has carried until now; reading changes nothing."""
-        left_bytes = round(self._slots.remaining(flow.slot, self.sim.now) * flow.size_factor)
+        left_bytes = round(self._slots.compute_remaining_bytes(flow.slot, self.sim.now) * flow.size_factor)
         return flow.size_bytes - max(0, min(flow.size_bytes, left_bytes))
 
     def _await(self, flow: Flow, through_ns: int) -> None:
@@ -552,7 +552,7 @@ class FlowEngine:
             if flow.slot >= 0:
                 self._line_up(flow)
         if self._started and self._delay_ns:
-            self._flows_changed()
+            self._on_flows_changed()
         elif self._started and not self._solving:
             self._solve()
 
@@ -651,7 +651,7 @@ class FlowEngine:
 
     def _end_due(self) -> None:
         self._timer = None
-        due = self._due_with_delay() if self._delay_ns else self._slots.due(self._moving, self.sim.now)
+        due = self._due_with_delay() if self._delay_ns else self._slots.list_due(self._moving, self.sim.now)
         for flow in [self._flows[slot] for slot in due]:
             if flow.slot >= 0:
                 self._slots.finish_exactly(flow.slot)
@@ -676,7 +676,7 @@ class FlowEngine:
         slots, now_ns = self._slots, self.sim.now
         if now_ns > self._soon_ns:
             self._soon_ns = now_ns + self._delay_ns
-            self._soon = slots.due(self._moving, self._soon_ns)
+            self._soon = slots.list_due(self._moving, self._soon_ns)
         finish_ns = slots.finish_ns
         return [slot for slot in self._soon if finish_ns[slot] <= now_ns and slot in self._flows]
 
@@ -690,7 +690,7 @@ class FlowEngine:
         for slot, flow in list(self._stalled.items()):
             if self._slots.rate(slot) > 0.0:
                 self._fault_free(flow, slot)
-        for slot in self._slots.still(self._moving):
+        for slot in self._slots.list_stalled(self._moving):
             flow = self._flows[slot]
             if flow.stall is None:
                 flow.stall = self.sim.timer(self._stall_ns, self._give_up, flow)

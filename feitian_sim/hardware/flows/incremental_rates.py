@@ -172,7 +172,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints, some: Ints
             if link_floats[SEEN_AT, entry] == FALLEN:
                 link_floats[WAITS_AT, entry] = now
                 waiting = _push(net.heap_share, net.heap_entry, waiting, now, entry)
-            waiting = _wait(net, some[: _growing_on(net, entry, some, True)], waiting)
+            waiting = _wait(net, some[: _collect_growing_flows(net, entry, some, True)], waiting)
             continue
         before = size
         for flow in net.lists[link_ints[HEAD, entry] : link_ints[TAIL, entry]]:
@@ -186,7 +186,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints, some: Ints
             link_floats[WAITS_AT, entry] = share
             waiting = _push(net.heap_share, net.heap_entry, waiting, share, entry)
             continue
-        size = _freeze(net, some[: _growing_on(net, entry, some, False)], share, entry, region, size)
+        size = _freeze(net, some[: _collect_growing_flows(net, entry, some, False)], share, entry, region, size)
     for flow in region[:size]:
         flow_ints[IS_MEMBER, flow] = 0
         for step in range(flow_ints[FIRST, flow], flow_ints[FIRST, flow] + flow_ints[LENGTH, flow]):
@@ -195,7 +195,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints, some: Ints
 
 
 @inlined
-def _growing_on(net: Net, link: int, flows: Ints, waiting: bool) -> int:
+def _collect_growing_flows(net: Net, link: int, flows: Ints, waiting: bool) -> int:
     """Write a link's flows whose rates are not final yet into ``flows``, and return their number.
 
     With ``waiting``, only flows whose bottleneck is this link are included.

@@ -42,7 +42,7 @@ def solve(net: Net, members: Ints) -> None:
     flow. A flow with an empty path and no cap gets inf.
     """
     flow_ints, flow_floats = net.flow_ints, net.flow_floats
-    links, demand, growing = _used_links(net, members)
+    links, demand, growing = _number_used_links(net, members)
     left = floats(len(links))
     level, by_level, capped = _cap_levels(net, members)
     heap_share = floats(len(links))
@@ -77,7 +77,7 @@ def solve(net: Net, members: Ints) -> None:
 
 
 @allocating
-def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
+def _number_used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
     """Collect the links that could limit the flows in ``members``, and number them 0, 1, ... in LOCAL.
 
     Returns the links, the total flow weight on each link, and the number of flows on each link.

@@ -69,7 +69,7 @@ class Slots:
         """
         if self._net is None or self._net.capacity is not capacity:
             more = len(capacity) - self._links.shape[1]
-            self._links = _longer(self._links, more, NONE)
+            self._links = _add_columns(self._links, more, NONE)
             self._maximum = np.concatenate([self._maximum, np.zeros(more)])
             # Three times all paths suffice to move any list after a compaction; the rest makes compactions rare.
             self._lists = np.pad(self._lists, (0, 4 * (len(self._paths) + len(capacity)) - len(self._lists)))
@@ -128,12 +128,12 @@ class Slots:
         """Clear the finish time of an ended flow, so that it never becomes due."""
         self.finish_ns[slot] = NEVER
 
-    def still(self, moving: Mapping[int, int]) -> list[int]:
-        """Return the slots of the stalled flows in start order; ``moving`` is as for :meth:`due`."""
+    def list_stalled(self, moving: Mapping[int, int]) -> list[int]:
+        """Return the slots of the stalled flows in start order; ``moving`` is as for :meth:`list_due`."""
         slots = (self._floats[RATE] <= 0.0).nonzero()[0].tolist()
         return sorted(moving.keys() & slots, key=moving.__getitem__)
 
-    def due(self, moving: Mapping[int, int], now_ns: int) -> list[int]:
+    def list_due(self, moving: Mapping[int, int], now_ns: int) -> list[int]:
         """Return the slots of the flows that have finished by ``now_ns``, in start order.
 
         ``moving`` maps the slot of each flow that has a rate to its position in that order.
@@ -150,7 +150,7 @@ class Slots:
             return int(min(map(self.finish_ns.__getitem__, moving), default=NEVER))
         return int(self.finish_ns[self._finish_row.argmin()])
 
-    def remaining(self, slot: int, now_ns: int) -> float:
+    def compute_remaining_bytes(self, slot: int, now_ns: int) -> float:
         """Return the bytes that a flow has yet to deliver; after :meth:`set_back` they may exceed its size."""
         left = float(self._float_rows[REMAINING][slot])
         elapsed_ns = now_ns - self._int_rows[SINCE_NS][slot]
@@ -171,7 +171,7 @@ class Slots:
 
     def scale_remaining(self, slot: int, factor: float, now_ns: int) -> None:
         """Multiply the bytes that a flow has yet to deliver, and so its time at the present rate, by ``factor``."""
-        self._float_rows[REMAINING][slot] = self.remaining(slot, now_ns) * factor
+        self._float_rows[REMAINING][slot] = self.compute_remaining_bytes(slot, now_ns) * factor
         self._int_rows[SINCE_NS][slot] = now_ns
         if self.finish_ns[slot] != NEVER:
             self.finish_ns[slot] = min(NEVER, now_ns + ceil((self.finish_ns[slot] - now_ns) * factor))
@@ -188,9 +188,9 @@ class Slots:
     def _grow(self) -> None:
         old = self._ints.shape[1]
         new = max(_FIRST_SLOTS, 2 * old)
-        self._ints = _longer(self._ints, new - old, 0)
+        self._ints = _add_columns(self._ints, new - old, 0)
         self._finish_row = np.concatenate([self._finish_row, np.full(new - old, NEVER, dtype=np.int64)])
-        self._floats = _longer(self._floats, new - old, 0)
+        self._floats = _add_columns(self._floats, new - old, 0)
         # Single numbers are read and written through memory views, at a third of numpy's cost.
         self._int_rows: list[Any] = [row.data for row in self._ints]
         self._float_rows: list[Any] = [row.data for row in self._floats]
@@ -212,7 +212,7 @@ class Slots:
         self._net = None
 
 
-def _longer(table: Any, columns: int, value: int) -> Any:
+def _add_columns(table: Any, columns: int, value: int) -> Any:
     """A copy of a table with ``columns`` more columns, filled with ``value``."""
     longer = np.full((table.shape[0], table.shape[1] + columns), value, dtype=table.dtype, order="F")
     longer[:, : table.shape[1]] = table

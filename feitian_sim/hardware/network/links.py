@@ -158,7 +158,7 @@ class Links:
         way_ns = sum(map(self._latency_ns.__getitem__, path))
         return way_ns + sum(self.between_ns.get(hop, 0) for hop in pairwise(path)) if self.between_ns else way_ns
 
-    def added_ns(self, path: tuple[int, ...]) -> int:
+    def sum_fault_delays_ns(self, path: tuple[int, ...]) -> int:
         """The delay that faults add to these links."""
         return sum([self.delay_ns.get(link, 0) for link in path]) if self.delay_ns else 0
 

@@ -72,16 +72,16 @@ class _Message:
         """Return the target machine's name and the delivery callback with its arguments, for event traces."""
         return self.pair.target.name, self.deliver, self.args
 
-    def replaced(self, nic_ns: int, take_ns: int) -> _Message:
+    def retime(self, nic_ns: int, take_ns: int) -> _Message:
         """Return a copy of the message with new timings, and turn the original's pending event into a no-op."""
         new = _Message(
             self.pair, self.size_bytes, nic_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss
         )
-        self.deliver, self.on_loss, self.size_bytes, self.nic_ns, self.take_ns = _nothing, None, 0, 0, 0
+        self.deliver, self.on_loss, self.size_bytes, self.nic_ns, self.take_ns = _skip_delivery, None, 0, 0, 0
         return new
 
 
-def _nothing(*_: object) -> None:
+def _skip_delivery(*_: object) -> None:
     """No-op delivery for a message that has been replaced."""
 
 
@@ -286,13 +286,13 @@ class Messenger:
         """As :meth:`carry`, for a message that a fault may affect."""
         source, target = pair.source, pair.target
         path = self._path(pair)
-        lost = not self._network.reachable(source, target) or self._lost(source, target, path) or outcome.lost
+        lost = not self._network.reachable(source, target) or self._is_lost(source, target, path) or outcome.lost
         outlet = self._outlet_at[path[0]] = pair.outlet
         leaves_ns, out_nic_ns = self._sim.now + lead_ns, self._link_ns(path[0], size_bytes)
         starts_ns = max(outlet.free_ns, leaves_ns)
         outlet.free_ns = out_ns = starts_ns + out_nic_ns
         outlet.busy_ns += out_nic_ns
-        way_ns = pair.way_ns + self._network.links.added_ns(path) + outcome.delay_ns
+        way_ns = pair.way_ns + self._network.links.sum_fault_delays_ns(path) + outcome.delay_ns
         there_ns = out_ns + way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if lost:
             if on_loss is not None and self._network.links.is_slow(path[0]):
@@ -387,7 +387,7 @@ class Messenger:
             else:
                 self._slowed.append((out_ns, there_ns, old, path))
                 continue
-            new = old.replaced(nic_ns, old.take_ns)
+            new = old.retime(nic_ns, old.take_ns)
             self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns)
         outlet = self._outlet_at.get(link)
         if outlet is not None and outlet.free_ns > now_ns:
@@ -409,8 +409,8 @@ class Messenger:
             ]
             waiting += [(there_ns - gain_ns, sent_message) for there_ns, sent_message in sent]
         for there_ns, old in waiting:
-            if old.deliver is not _nothing:
-                new = old.replaced(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
+            if old.deliver is not _skip_delivery:
+                new = old.retime(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
                 self._post(max(there_ns, now_ns), self._path(old.pair), new)
         outlet = self._outlets[station.index]
         outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
@@ -458,7 +458,7 @@ class Messenger:
             latency_ns = pair.way_ns + out_nic_ns + in_nic_ns - _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
         else:
             out_nic_ns, in_nic_ns = self._link_ns(pair.out_link, size_bytes), self._link_ns(pair.in_link, size_bytes)
-            latency_ns = pair.way_ns + self._network.links.added_ns(self._path(pair)) + out_nic_ns + in_nic_ns
+            latency_ns = pair.way_ns + self._network.links.sum_fault_delays_ns(self._path(pair)) + out_nic_ns + in_nic_ns
         if pair.route.contended:
             slowest_ns = max(self._link_ns(link, size_bytes) for link in pair.route.contended)
             latency_ns += max(0, slowest_ns - max(out_nic_ns, in_nic_ns))
@@ -506,7 +506,7 @@ class Messenger:
             route = self._routes[links] = _Route(links, self._network.links.select_contended(links))
         return route
 
-    def _lost(self, source: Station, target: Station, path: tuple[int, ...]) -> bool:
+    def _is_lost(self, source: Station, target: Station, path: tuple[int, ...]) -> bool:
         losses = self._network.links.loss
         if not losses:
             return False

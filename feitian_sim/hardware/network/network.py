@@ -162,7 +162,7 @@ class Network:
         stops = (source, *via, target)
         cap = limit = bytes_per_s(cap_bps) if cap_bps is not None else math.inf
         number = self._flows.count
-        path = self._way(stops, number) if via else self.topology.route(source.index, target.index, number)
+        path = self._find_route(stops, number) if via else self.topology.route(source.index, target.index, number)
         served, streams = [], 0.0
         if disks_read or disks_write:
             links = [*disks_read, *disks_write]
@@ -337,16 +337,16 @@ class Network:
         zones = self.topology.zone_links
         return self.links.between_ns[zones[source.zone][0], zones[target.zone][1]]
 
-    def carried(self) -> dict[str, Carried]:
+    def sum_carried(self) -> dict[str, Carried]:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         self.messenger.flush_counters()
-        carried = self._flows.carried()
+        carried = self._flows.sum_carried()
         classes = (*TRAFFIC_CLASSES, ZONE) if self.topology.zone_links else TRAFFIC_CLASSES
         return {link_class: carried.get(link_class, (0, 0)) for link_class in classes}
 
     def traffic(self) -> dict[str, int]:
         """Bytes that flows, messages and disks have carried over each class of link so far; reading changes nothing."""
-        return {link_class: carried for link_class, (carried, _) in self.carried().items()}
+        return {link_class: carried for link_class, (carried, _) in self.sum_carried().items()}
 
     def link_rates(self) -> dict[int, float]:
         """Return the total rate of the bulk flows on each active link, in bytes per second."""
@@ -371,7 +371,7 @@ class Network:
         Raises :class:`NoSuchLink`.
         """
         self.messenger.flush_counters()
-        for link in self._named(self.topology.pairs, "link", name):
+        for link in self._look_up(self.topology.pairs, "link", name):
             before = self.links.factor(link)
             self.links.set_state(link, up=up, factor=capacity_factor, loss=loss, delay_ns=delay_ns)
             if 0.0 < capacity_factor < 1.0 and self.topology.mark_contended(link):
@@ -386,7 +386,7 @@ class Network:
 
     def set_switch(self, name: str, up: bool) -> None:
         """Take a switch such as ``r3/switch`` down or up, with all its links. Raises :class:`NoSuchLink`."""
-        links = self._named(self.topology.switches, "switch", name)
+        links = self._look_up(self.topology.switches, "switch", name)
         if up is (name not in self._switches_down):
             return
         if up:
@@ -439,7 +439,7 @@ class Network:
 
     def set_clogged(self, name: str, clogged: bool) -> None:
         """Clog a link in both directions, holding all traffic without loss (True), or release the traffic (False)."""
-        for link in self._named(self.topology.pairs, "link", name):
+        for link in self._look_up(self.topology.pairs, "link", name):
             self.links.set_clogged(link, clogged)
             self.sim.starts(f"{self.links.names[link]} is cut")
         self._notify()
@@ -464,7 +464,7 @@ class Network:
 
     def links_of(self, name: str) -> Sequence[int]:
         """Both directions of a link. Raises :class:`NoSuchLink`."""
-        return tuple(self._named(self.topology.pairs, "link", name))
+        return tuple(self._look_up(self.topology.pairs, "link", name))
 
     @property
     def affects_messages(self) -> bool:
@@ -479,15 +479,15 @@ class Network:
 
     def recheck(self) -> None:
         """Update each flow's path and blocked state after machines, switches or links went up or down."""
-        self._flows.recheck(lambda stops: not self._all_connected(stops), self._path_now)
+        self._flows.recheck(lambda stops: not self._all_connected(stops), self._find_current_path)
 
-    def _path_now(self, flow: Flow) -> tuple[int, ...]:
+    def _find_current_path(self, flow: Flow) -> tuple[int, ...]:
         if not self.topology.has_choice:
             return flow.path
-        way = self._way(flow.machines, flow.number)
+        way = self._find_route(flow.machines, flow.number)
         return (*way, *flow.path[len(way) :])
 
-    def _way(self, stops: Sequence[Station], number: int) -> tuple[int, ...]:
+    def _find_route(self, stops: Sequence[Station], number: int) -> tuple[int, ...]:
         """Return the links along the route through ``stops`` for the flow with this ``number``."""
         way: tuple[int, ...] = ()
         for station, other in pairwise(stops):
@@ -514,7 +514,7 @@ class Network:
         self.changes += 1
         self.is_fault_free = not self._partitions and not self.links.any_degraded
 
-    def _named(self, table: dict[str, list[int]], what: str, name: str) -> list[int]:
+    def _look_up(self, table: dict[str, list[int]], what: str, name: str) -> list[int]:
         found = table.get(name)
         if found is None:
             raise NoSuchLink(f"no {what} is called {name!r} (for example {next(iter(table))})")

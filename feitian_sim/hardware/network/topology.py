@@ -20,7 +20,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork
 from feitian_sim.hardware.network.links import Links
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import bytes_per_s
 
 NIC, RACK, CORE, ZONE = "nic", "rack", "core", "zone"
@@ -266,8 +266,8 @@ def _half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
         return half
     if network.k < 2 * half:
         raise ScenarioError(
-            f"cluster.network.k: a fat tree with k: {network.k} holds {counted(network.k**2 // 2, 'rack')} of "
-            f"{counted(network.k // 2, 'machine')}"
+            f"cluster.network.k: a fat tree with k: {network.k} holds {pluralize(network.k**2 // 2, 'rack')} of "
+            f"{pluralize(network.k // 2, 'machine')}"
             f", but there are {config.racks} of {config.machines_per_rack}: write k: {2 * half} or leave it out"
         )
     return network.k // 2

@@ -115,7 +115,7 @@ class EnergyAccount:
         power.load(-thousandths)
         self._of_work[work] = self._of_work.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)
 
-    def used(self, carried: Mapping[str, Carried]) -> dict[str, float]:
+    def sum_joules(self, carried: Mapping[str, Carried]) -> dict[str, float]:
         """Return the joules used so far by machines, disks and switches.
 
         ``carried``: the bytes and energy of all bulk transfers so far, by link class.

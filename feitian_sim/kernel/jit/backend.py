@@ -23,7 +23,7 @@ from numba.core.registry import cpu_target
 from numba.core.typing import templates
 
 from feitian_sim.kernel.jit import compiled
-from feitian_sim.kernel.signals import deferred
+from feitian_sim.kernel.signals import defer_signals
 
 #: Level 3 takes longer, and makes no loop faster.
 _OPTIMIZATION_LEVEL = 2
@@ -62,12 +62,12 @@ def create_dispatcher(loop: Callable[..., Any], helpers: list[Any], cache_folder
 
 
 @contextmanager
-def handling_signals_between_steps() -> Iterator[None]:
+def handle_signals_between_steps() -> Iterator[None]:
     """Handle Ctrl-C and SIGTERM only between the steps of a compilation.
 
     Elsewhere their exception could arise in a destructor or in a callback from LLVM, where Python drops it.
     """
-    with deferred() as check_signals:
+    with defer_signals() as check_signals:
         _signal_checks.append(check_signals)
         try:
             yield

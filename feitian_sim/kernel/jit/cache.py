@@ -18,7 +18,7 @@ from pathlib import Path
 
 
 @contextmanager
-def using_cache(marker: Path, on_wait: Callable[[], None] = lambda: None) -> Iterator[None]:
+def use_cache(marker: Path, on_wait: Callable[[], None] = lambda: None) -> Iterator[None]:
     """Let the block load or compile the code of ``marker``, once no other process is compiling the same loop.
 
     ``on_wait`` is called first, unless the code can be loaded at once.
@@ -27,11 +27,11 @@ def using_cache(marker: Path, on_wait: Callable[[], None] = lambda: None) -> Ite
     is_cached = marker.exists()
     if not is_cached or _is_being_compiled(folder.parent):
         on_wait()
-    with _locked(folder.parent, fcntl.LOCK_SH if is_cached else fcntl.LOCK_EX):
+    with _hold_lock(folder.parent, fcntl.LOCK_SH if is_cached else fcntl.LOCK_EX):
         for version in sorted(folder.parent.glob("*/")):
             if version != folder:
                 shutil.rmtree(version, ignore_errors=True)
-        with _verified(folder):
+        with _verify_code(folder):
             yield
         with suppress(OSError):
             marker.touch()
@@ -48,7 +48,7 @@ def _is_being_compiled(folder: Path) -> bool:
 
 
 @contextmanager
-def _locked(folder: Path, mode: int) -> Iterator[None]:
+def _hold_lock(folder: Path, mode: int) -> Iterator[None]:
     """Hold a lock, if the file system has locks. The operating system releases it when its process ends in any way."""
     with ExitStack() as stack:
         with suppress(OSError):
@@ -58,7 +58,7 @@ def _locked(folder: Path, mode: int) -> Iterator[None]:
 
 
 @contextmanager
-def _verified(folder: Path) -> Iterator[None]:
+def _verify_code(folder: Path) -> Iterator[None]:
     """Discard the code in one loop's ``folder`` if any is damaged, and record the checksums of what the block adds."""
     files = _list_files(folder)
     if not all(map(_is_intact, files)):

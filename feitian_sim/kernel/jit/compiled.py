@@ -32,7 +32,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel.jit.array_views import release_views, view_arguments
-from feitian_sim.kernel.jit.cache import using_cache
+from feitian_sim.kernel.jit.cache import use_cache
 from feitian_sim.kernel.jit.forecast import WorkForecast
 
 T = TypeVar("T")
@@ -135,7 +135,7 @@ def floats(count: int) -> npt.NDArray[np.float64]:
 
 
 @contextmanager
-def compiling(mode: Literal["always", "never", "auto"]) -> Iterator[None]:
+def set_compile_mode(mode: Literal["always", "never", "auto"]) -> Iterator[None]:
     """Set when loops are compiled, within the context; for ``feitian doctor``, tests and benchmarks."""
     previous, _process.mode = _process.mode, mode
     try:
@@ -275,8 +275,8 @@ class _Loop:
             if marker is None or not marker.exists():
                 _process.invested_s += _estimate_compile_s(self._function)
             if marker is not None:
-                stack.enter_context(using_cache(marker, on_wait=note_compilation))
-            with _import_backend().handling_signals_between_steps():
+                stack.enter_context(use_cache(marker, on_wait=note_compilation))
+            with _import_backend().handle_signals_between_steps():
                 return compile_for(*arguments)
 
 

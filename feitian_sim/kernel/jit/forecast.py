@@ -40,7 +40,7 @@ def start_task(later_tasks: int) -> None:
 
 
 @contextmanager
-def tracking_run(get_done_ratio: Callable[[], float]) -> Iterator[None]:
+def track_run(get_done_ratio: Callable[[], float]) -> Iterator[None]:
     """Within the block, ``get_done_ratio`` returns the share of the present run that is simulated."""
     previous = _position.get_done_ratio
     _position.get_done_ratio = get_done_ratio

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from feitian_sim.kernel.measures.intervals import Interval, merged
+from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
 
 
 class Effect(StrEnum):
@@ -114,7 +114,7 @@ def join_periods(system: str, state: str, effect: Effect, intervals: Iterable[In
     """
     rounded = sorted((round(float(start_s), 9), round(float(end_s), 9)) for start_s, end_s in intervals)
     are_declarations = effect is Effect.DETECTION and all(start_s == end_s for start_s, end_s in rounded)
-    joined = rounded if are_declarations else merged(rounded)
+    joined = rounded if are_declarations else merge_intervals(rounded)
     return [
         Period(system=system, state=state, effect=effect, start_s=start_s, end_s=None if math.isinf(end_s) else end_s)
         for start_s, end_s in joined

@@ -14,7 +14,7 @@ from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Table
 Interval = tuple[float, float]
 
 
-def merged(intervals: Iterable[Interval]) -> list[Interval]:
+def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
     """The union of intervals in the order of time: those that overlap or touch become one."""
     union: list[Interval] = []
     for start_s, end_s in sorted(intervals):

@@ -67,7 +67,7 @@ def upper_bound(value: float) -> float:
     return value.maximum if isinstance(value, AtLeast) else value
 
 
-def _none() -> Floats:
+def _create_empty_array() -> Floats:
     return np.zeros(0, dtype=np.float64)
 
 
@@ -84,8 +84,8 @@ class Durations:
     """
 
     ended: Floats
-    open: Floats = field(default_factory=_none)
-    recurring: Floats = field(default_factory=_none)
+    open: Floats = field(default_factory=_create_empty_array)
+    recurring: Floats = field(default_factory=_create_empty_array)
     #: How many durations each of ``ended`` stands for, as positive integers; None if each stands for one.
     weights: Column | None = None
     #: The same for ``open``.
@@ -109,7 +109,7 @@ class Durations:
             self, open=np.concatenate([failed, self.open]), open_weights=repeats if np.any(repeats != 1) else None
         )
 
-    def repeated(self, times: Column) -> Durations:
+    def repeat(self, times: Column) -> Durations:
         """Return a copy in which each completed duration counts as often as ``times`` specifies.
 
         The statistics are those of the expanded sample, which is never built.
@@ -149,11 +149,11 @@ class Durations:
             cuts = _sort_into_groups(values, self.recurring)
             repeats = np.diff(cuts)
             values = np.clip(np.add.reduceat(values, cuts[:-1]) / repeats, values[cuts[:-1]], values[cuts[1:] - 1])
-        values, times, weights, known = _weighted(values, self.recurring, repeats)
+        values, times, weights, known = _weigh_samples(values, self.recurring, repeats)
         found = float(np.sum(values * weights * times))
         if len(self.open) or self.is_shortened:
             return AtLeast(found)
-        return found if known == len(values) else self._censored(found)
+        return found if known == len(values) else self._mark_censored(found)
 
     def quantile(self, share: float) -> float:
         """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
@@ -167,7 +167,7 @@ class Durations:
             highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self._repeats(), share)
             if highest != found:
                 return AtLeast(found, math.inf if highest > longest else highest)
-        return found if is_known else self._censored(found)
+        return found if is_known else self._mark_censored(found)
 
     def quantiles(self, shares: Floats) -> tuple[Floats, Column]:
         """Return :meth:`quantile` at many shares, and a mask of the lower bounds among them.
@@ -186,7 +186,7 @@ class Durations:
         """Whether so many workload operations are unfinished that they arrive faster than they are served."""
         return len(self.recurring) - self.closed_count > max(_MIN_BACKLOG, _BACKLOG_RATIO * len(self))
 
-    def _censored(self, value: float) -> AtLeast:
+    def _mark_censored(self, value: float) -> AtLeast:
         """Wrap ``value`` as a lower bound that only a running workload's unfinished operations could raise.
 
         Its upper bound equals the value, unless those operations form a backlog.
@@ -226,7 +226,7 @@ def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: f
         group = min(int(np.searchsorted(largest, _quantile(largest, censored, np.diff(cuts), share)[0])), len(cuts) - 2)
         cuts = np.union1d(cuts, np.arange(cuts[group], cuts[group + 1]))
         values, repeats = values[cuts[1:] - 1], np.diff(cuts)
-    places, found, known_share = _places(values, censored, repeats)
+    places, found, known_share = _locate_corners(values, censored, repeats)
     position = int(np.searchsorted(places, share, side="left"))
     if places[min(position, len(places) - 1)] == share or position == 0:
         return float(found[min(position, len(places) - 1)]), share <= known_share
@@ -239,13 +239,13 @@ def _quantiles(values: Floats, censored: Floats, repeats: Column | None, shares:
         ranks = len(values) - np.geomspace(1, len(values), _RANKS).astype(np.int64)
         cuts = np.union1d(_sort_into_groups(values, censored), ranks)
         values, repeats = values[cuts[1:] - 1], np.diff(cuts)
-    places, found, known_share = _places(values, censored, repeats)
+    places, found, known_share = _locate_corners(values, censored, repeats)
     return np.interp(shares, places, found), shares <= known_share
 
 
-def _places(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Floats, float]:
+def _locate_corners(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Floats, float]:
     """Return the shares and values of the quantile function's corners, and the share of the last uncensored value."""
-    found, times, weights, known = _weighted(values, censored, repeats)
+    found, times, weights, known = _weigh_samples(values, censored, repeats)
     kept = weights > 0
     last = int(np.count_nonzero(kept[:known])) - 1
     is_complete = known == len(found)
@@ -264,14 +264,14 @@ def _places(values: Floats, censored: Floats, repeats: Column | None) -> tuple[F
 def _sort_into_groups(values: Floats, censored: Floats) -> Column:
     """Sort ``values`` in place, and return the edges of groups of them that have no censored value in between.
 
-    The values of a group have equal weights, so :func:`_weighted` needs one row for it, and little memory.
+    The values of a group have equal weights, so :func:`_weigh_samples` needs one row for it, and little memory.
     """
     values.sort()
     regular = np.append(np.arange(0, len(values), _GROUP), len(values))
     return np.union1d(regular, np.searchsorted(values, censored, side="right"))
 
 
-def _weighted(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Column, Floats, int]:
+def _weigh_samples(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Column, Floats, int]:
     """Return the sorted values, their repetitions, each one's Kaplan-Meier weight, and where the censored tail starts.
 
     ``repeats`` are the repetitions of the leading ``values``; all others occur once. A censored value passes its weight
@@ -407,7 +407,7 @@ class Tables:
         """Divide ``amount`` by the run's duration after the warm-up, in seconds."""
         return amount / max(1e-9, self.duration_s - self.warmup_s)
 
-    def bounded(self, amount: float, ends_as: str, *what: str) -> float:
+    def mark_if_unfinished(self, amount: float, ends_as: str, *what: str) -> float:
         """Return ``amount``, marked as a lower bound if work that adds to it is unfinished.
 
         The other arguments are as for :meth:`durations`.
@@ -466,11 +466,11 @@ def total(kind: str, column: str) -> Callable[[Tables], float | None]:
 def largest(column: str, *kinds: str) -> Callable[[Tables], float | None]:
     """Build a metric function for the maximum of a column over facts of these kinds; None if there are none."""
 
-    def measured(tables: Tables) -> float | None:
+    def compute(tables: Tables) -> float | None:
         found = np.concatenate([tables.column(kind, column) for kind in kinds])
         return float(np.max(found)) if len(found) else None
 
-    return measured
+    return compute
 
 
 def lasted(
@@ -482,11 +482,11 @@ def lasted(
     ``values``: include only facts whose columns have these values.
     """
 
-    def measured(tables: Tables) -> Durations | None:
+    def compute(tables: Tables) -> Durations | None:
         columns = tables.settled(kind, **values) if settled else rows(tables.columns(kind), **values)
         return tables.durations(columns["time_s"] - columns[since] if columns else None, kind, *what)
 
-    return measured
+    return compute
 
 
 def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
@@ -510,7 +510,7 @@ def list_failovers(stopped: str, ready: str, tables: Tables, service: str = "") 
         return []
     over: dict[float, float] = {}
     for time_s, epoch in sorted(zip(ends["time_s"].tolist(), ends["epoch"].tolist(), strict=True)) if ends else ():
-        later = starts["time_s"][starts["epoch"] > epoch] if starts else _none()
+        later = starts["time_s"][starts["epoch"] > epoch] if starts else _create_empty_array()
         served_s = float(np.min(later)) if len(later) else math.inf
         if served_s > time_s:
             over.setdefault(served_s, time_s)
@@ -518,7 +518,7 @@ def list_failovers(stopped: str, ready: str, tables: Tables, service: str = "") 
     still = rows(tables.columns("run.unfinished"), ends_as="nuwa.service_leaderless", what=service) if service else {}
     vacancies = list(zip(ended["start_s"].tolist(), ended["time_s"].tolist(), strict=True)) if ended else []
     for start_s, elected_s in vacancies + [(float(start_s), math.inf) for start_s in still.get("start_s", ())]:
-        later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _none()
+        later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _create_empty_array()
         served_s = float(np.min(later)) if len(later) else math.inf
         over[served_s] = min(start_s, over.get(served_s, math.inf))
     return [(start_s, served_s) for served_s, start_s in over.items()]
@@ -632,13 +632,13 @@ class Metric:
 
     def values(self, tables: Tables) -> dict[str, float]:
         """Its values in one run by name; empty when there is nothing to measure."""
-        measured = None if any(map(tables.count, self.unknown_with)) else self.compute(tables)
-        if measured is None:
+        compute = None if any(map(tables.count, self.unknown_with)) else self.compute(tables)
+        if compute is None:
             return {}
         if not self.statistics:
-            assert not isinstance(measured, Durations), f"{self.id} is one value"
-            return {self.id: measured if isinstance(measured, AtLeast) else float(measured)}
-        many = measured if isinstance(measured, Durations) else Durations(np.asarray(measured, dtype=np.float64))
+            assert not isinstance(compute, Durations), f"{self.id} is one value"
+            return {self.id: compute if isinstance(compute, AtLeast) else float(compute)}
+        many = compute if isinstance(compute, Durations) else Durations(np.asarray(compute, dtype=np.float64))
         names = self.statistic_names if len(many) else ("count",)
         return {f"{self.id}.{name}": STATISTICS[name](many) for name in names}
 

@@ -19,7 +19,7 @@ BIN_SUFFIX = "_bin"
 _GOLDEN_RATIO = (5**0.5 - 1) / 2
 
 
-def binned_kinds(kinds: Iterable[str]) -> list[str]:
+def list_binned_kinds(kinds: Iterable[str]) -> list[str]:
     """Return the fact kinds whose histograms are among ``kinds``."""
     return [kind.removesuffix(BIN_SUFFIX) for kind in kinds if kind.endswith(BIN_SUFFIX)]
 
@@ -38,7 +38,7 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
         if columns := tables.columns(kind):
             return columns
         bins = tables.columns(kind + BIN_SUFFIX)
-        return _divided(bins, np.unique(np.append(cuts_s, tables.warmup_s))) if bins else {}
+        return _split_bins(bins, np.unique(np.append(cuts_s, tables.warmup_s))) if bins else {}
 
     return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
 
@@ -62,7 +62,7 @@ def extent_s(columns: Mapping[str, Column]) -> tuple[Floats, Floats]:
     return np.maximum(columns["start_s"] - columns["spread_s"], 0.0), columns["time_s"] + columns["spread_s"]
 
 
-def _divided(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
+def _split_bins(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
     """Return a row for each non-empty part of a bin between two of the ascending ``cuts_s``."""
     first = np.searchsorted(cuts_s, bins["from_s"], side="right")
     parts = np.maximum(np.searchsorted(cuts_s, bins["until_s"], side="left") - first, 0) + 1

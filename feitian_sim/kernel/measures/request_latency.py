@@ -9,7 +9,7 @@ from typing import Protocol
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import among, peek, row_count, select
-from feitian_sim.kernel.measures.intervals import Interval, merged
+from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
 from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.kernel.measures.request_bins import extent_s, request_count, weights, with_bins
 from feitian_sim.kernel.measures.shortfall import mark_shortened
@@ -36,7 +36,7 @@ def loads_of(columns: Mapping[str, Column]) -> Column:
     return np.fromiter(map(loads.__getitem__, owners), object, len(owners))
 
 
-def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
+def collect_dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
     """Return the arrivals that open loads dropped, as weighted rows with ``load``, ``reason`` and ``time_s``."""
     batches = tables.columns("workloads.dropped_batch")
     if not batches:
@@ -94,8 +94,8 @@ def request_latencies(
     found = Tables(read_included, duration_s=tables.duration_s).durations(took_s, kind, *what)
     if found is None or took_s is None:
         return found
-    found = found.repeated(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
-    dropped = include(dropped_in_flight(tables))
+    found = found.repeat(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
+    dropped = include(collect_in_flight_drops(tables))
     dropped = select_within(dropped, np.array([[tables.warmup_s, np.inf]]))
     for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(kind, ended) else ():
         selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
@@ -104,9 +104,9 @@ def request_latencies(
     return mark_shortened(found, tables, done["time_s"])
 
 
-def dropped_in_flight(tables: Tables) -> Mapping[str, Column]:
+def collect_in_flight_drops(tables: Tables) -> Mapping[str, Column]:
     """Return the arrivals that were dropped because too many requests were in flight."""
-    if not (dropped := dropped_arrivals(tables)):
+    if not (dropped := collect_dropped_arrivals(tables)):
         return {}
     reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
     return rows(dropped, reason=tuple(reasons))
@@ -164,7 +164,7 @@ def find_load_periods(tables: Tables) -> list[Interval]:
 
 def _after_warmup(tables: Tables, periods: Iterable[Interval]) -> list[Interval]:
     settled = ((max(from_s, tables.warmup_s), until_s) for from_s, until_s in periods)
-    return merged(period for period in settled if period[0] < period[1])
+    return merge_intervals(period for period in settled if period[0] < period[1])
 
 
 def per_s_of(periods: Iterable[Interval], amount: float) -> float:

@@ -52,7 +52,7 @@ class _Table:
         self.parts: list[dict[str, Column] | Path] = []
         self.flushed = 0
 
-    def pending(self, name: str) -> Column:
+    def get_unflushed(self, name: str) -> Column:
         """Return a column of the facts that are not flushed."""
         place = self.places.get(name)
         values = self.times if place is None else self.cells[place :: len(self.names)]
@@ -61,7 +61,7 @@ class _Table:
 
     def take_pending(self) -> dict[str, Column]:
         """Remove the facts that are not flushed, and return their columns."""
-        columns = {name: self.pending(name) for name in self.dtypes}
+        columns = {name: self.get_unflushed(name) for name in self.dtypes}
         self.flushed += len(self.times)
         self.times, self.cells = [], []
         return columns
@@ -69,9 +69,9 @@ class _Table:
     def pieces(self, name: str) -> Iterator[Column]:
         """Yield a column piece by piece."""
         for part in self.parts:
-            yield from _pieces(part, name) if isinstance(part, Path) else (part[name],)
+            yield from _read_pieces(part, name) if isinstance(part, Path) else (part[name],)
         if self.times:
-            yield self.pending(name)
+            yield self.get_unflushed(name)
 
 
 class FactTables:
@@ -120,11 +120,11 @@ class FactTables:
         parts = self._tables[kind].parts
         # After compact(), a file has taken the place of the folder.
         if self._folder is None or parts[:1] == [self._folder / f"{kind}.parquet"]:
-            parts.append({name: _shared(column) for name, column in columns.items()})
+            parts.append({name: _intern_strings(column) for name, column in columns.items()})
             return
         path = self._folder / f"{kind}.parquet" / f"{len(parts):08}.parquet"
         with self._guard():
-            parts.append(write_columns(_hidden(path), columns).rename(path))
+            parts.append(write_columns(_name_hidden_file(path), columns).rename(path))
 
     def kinds(self) -> tuple[str, ...]:
         """Return the fact kinds seen so far, sorted."""
@@ -147,7 +147,7 @@ class FactTables:
         if table is None:
             return {}
         count = table.flushed + len(table.times)
-        return Columns(table.dtypes, lambda name: _joined(table.pieces(name), count), count)
+        return Columns(table.dtypes, lambda name: _join_pieces(table.pieces(name), count), count)
 
     def compact(self) -> None:
         """Merge the files that the run has flushed, if any, so that its columns are faster to read."""
@@ -163,10 +163,10 @@ class FactTables:
             table = self._tables[kind]
             if table.parts == [path] and not table.times:
                 continue
-            pending = [{name: table.pending(name) for name in table.dtypes}] if table.times else []
-            _merge([*table.parts, *pending], _hidden(path))
-            flushed = path.rename(_hidden(path, "parts")) if path.is_dir() else None
-            _hidden(path).replace(path)
+            pending = [{name: table.get_unflushed(name) for name in table.dtypes}] if table.times else []
+            _merge([*table.parts, *pending], _name_hidden_file(path))
+            flushed = path.rename(_name_hidden_file(path, "parts")) if path.is_dir() else None
+            _name_hidden_file(path).replace(path)
             if folder == self._folder and table.parts:
                 table.take_pending()
                 table.parts = [path]
@@ -175,12 +175,12 @@ class FactTables:
         return paths
 
 
-def _hidden(path: Path, suffix: str = "partial") -> Path:
+def _name_hidden_file(path: Path, suffix: str = "partial") -> Path:
     """Return a name beside ``path`` that Parquet readers ignore."""
     return path.with_name(f".{path.name}.{suffix}")
 
 
-def _shared(column: Column) -> Column:
+def _intern_strings(column: Column) -> Column:
     """Return a column in which equal strings are one object."""
     if column.dtype != object or set(map(type, column)) != {str}:
         return column
@@ -194,11 +194,11 @@ def _merge(parts: Sequence[Mapping[str, Column] | Path], path: Path) -> None:
     import pyarrow as pa  # heavy: imported where it is used
     import pyarrow.parquet as pq
 
-    sources = [part if isinstance(part, Path) else _table(part) for part in parts]
+    sources = [part if isinstance(part, Path) else _build_table(part) for part in parts]
     # They differ only where a field of a user's fact is None in a whole part.
     schemas = (pq.read_schema(part) if isinstance(part, Path) else part.schema for part in sources)
     schema = reduce(lambda first, second: pa.unify_schemas([first, second]), schemas)
-    read = (_opened(part).read(use_threads=False) if isinstance(part, Path) else part for part in sources)
+    read = (_open_parquet(part).read(use_threads=False) if isinstance(part, Path) else part for part in sources)
     tables = (table if table.schema == schema else table.cast(schema) for table in read)
     group = next(tables)
     with pq.ParquetWriter(path, schema, compression="zstd") as writer:
@@ -215,48 +215,48 @@ def write_columns(path: Path, columns: Mapping[str, Column]) -> Path:
     import pyarrow.parquet as pq
 
     path.parent.mkdir(parents=True, exist_ok=True)
-    pq.write_table(_table(columns), path, compression="zstd")
+    pq.write_table(_build_table(columns), path, compression="zstd")
     return path
 
 
 def read_columns(path: Path) -> dict[str, Column]:
     """All columns of a Parquet file."""
-    table = _opened(path).read(use_threads=False)
+    table = _open_parquet(path).read(use_threads=False)
     return {name: _from_arrow(table.column(name).combine_chunks()) for name in table.column_names}
 
 
 def count_rows(path: Path) -> int:
     """Return the number of rows of a Parquet file, from its metadata."""
-    return int(_opened(path).metadata.num_rows)
+    return int(_open_parquet(path).metadata.num_rows)
 
 
 def open_columns(path: Path, check: Callable[[], None] = lambda: None) -> Mapping[str, Column]:
     """The columns of a Parquet file; those of a long table are read on demand, each after a call of ``check``."""
-    file = _opened(path)
+    file = _open_parquet(path)
     count = file.metadata.num_rows
     if count <= BLOCK_ROWS // 4:
         return read_columns(path)
 
     def read(name: str) -> Column:
         check()
-        return _joined(_pieces(path, name), count)
+        return _join_pieces(_read_pieces(path, name), count)
 
     return Columns(file.schema_arrow.names, read, count)
 
 
-def _opened(path: Path) -> Any:
+def _open_parquet(path: Path) -> Any:
     import pyarrow.parquet as pq
 
     return pq.ParquetFile(path, pre_buffer=False)
 
 
-def _pieces(path: Path, name: str) -> Iterator[Column]:
-    with _opened(path) as file:
+def _read_pieces(path: Path, name: str) -> Iterator[Column]:
+    with _open_parquet(path) as file:
         for group in range(file.num_row_groups):
             yield _from_arrow(file.read_row_group(group, [name], use_threads=False).column(0).combine_chunks())
 
 
-def _joined(pieces: Iterable[Column], count: int) -> Column:
+def _join_pieces(pieces: Iterable[Column], count: int) -> Column:
     """Return the first ``count`` values of ``pieces`` as one column, holding one piece at a time."""
     column: Column = np.zeros(0)
     filled = 0
@@ -270,7 +270,7 @@ def _joined(pieces: Iterable[Column], count: int) -> Column:
     return column
 
 
-def _table(columns: Mapping[str, Column]) -> Any:
+def _build_table(columns: Mapping[str, Column]) -> Any:
     import pyarrow as pa
 
     return pa.table({name: _to_arrow(column) for name, column in columns.items()})

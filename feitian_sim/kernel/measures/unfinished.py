@@ -88,7 +88,7 @@ class UnfinishedWork:
         self._open.pop(number, None)
 
     @contextmanager
-    def during(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
+    def track(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
         """Register a platform operation as in progress until the ``with`` block ends or its process dies."""
         number = self.start(now_ns, ends_as, what)
         try:

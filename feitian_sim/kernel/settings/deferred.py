@@ -61,7 +61,7 @@ class Deferred:
         return self._custom.model_validate(value) if self._custom is not None and is_custom else built_in(value)
 
     def __get_pydantic_json_schema__(self, schema: CoreSchema, handler: GetJsonSchemaHandler) -> JsonSchemaValue:
-        models = tuple(map(_evaluated, get_args(schema["metadata"]["deferred"])))
+        models = tuple(map(_resolve_model, get_args(schema["metadata"]["deferred"])))
         union: Any = Union[models]  # noqa: UP007
         whole: Any = union if NoneType in models else Annotated[union, Field(discriminator="kind")]
         described = handler(TypeAdapter(whole).core_schema)
@@ -71,7 +71,7 @@ class Deferred:
         return described
 
 
-def _evaluated(model: Any) -> Any:
+def _resolve_model(model: Any) -> Any:
     return model.__value__ if isinstance(model, _Placeholder) else model
 
 
@@ -83,7 +83,7 @@ def _on_use(model: Any) -> CoreSchema:
     dumped = core_schema.plain_serializer_function_ser_schema(_with_serializer)
 
     def model_validate(value: Any) -> Any:
-        return _evaluated(model).model_validate(value)
+        return _resolve_model(model).model_validate(value)
 
     return core_schema.no_info_plain_validator_function(model_validate, serialization=dumped)
 

@@ -83,7 +83,7 @@ class Threshold(Knob):
         """See :meth:`Knob.draw`."""
         near = [value for size in scales.sizes for value in (size // 4, size // 2, size - 1, size, 2 * size, 4 * size)]
         near = [value for value in near if self._low <= value <= self._high]
-        return stream.choice(near) if near and stream.uniform() < 0.5 else _between(stream, self._low, self._high)
+        return stream.choice(near) if near and stream.uniform() < 0.5 else _draw_between(stream, self._low, self._high)
 
 
 class Interval(Knob):
@@ -91,7 +91,7 @@ class Interval(Knob):
 
     def draw(self, stream: Stream, current: Any, scales: Scales) -> int:
         """See :meth:`Knob.draw`."""
-        return _between(stream, min(current // 2, scales.phase_ns // 16), min(current, scales.phase_ns // 2))
+        return _draw_between(stream, min(current // 2, scales.phase_ns // 16), min(current, scales.phase_ns // 2))
 
 
 class Cost(Knob):
@@ -107,10 +107,10 @@ class Cost(Knob):
     def draw(self, stream: Stream, current: Any, scales: Scales) -> int:
         """See :meth:`Knob.draw`."""
         high = max(2 * current, scales.total_pace_ns if self._is_background else int(0.02 * scales.pace_ns))
-        return _between(stream, max(2 * current, high // 30), high)
+        return _draw_between(stream, max(2 * current, high // 30), high)
 
 
-def _between(stream: Stream, low: int, high: int) -> int:
+def _draw_between(stream: Stream, low: int, high: int) -> int:
     """Draw log-uniformly, but each end in a fifth of the draws: extremes provoke most. Two significant digits."""
     share = min(1.0, max(0.0, (stream.uniform() - 0.2) / 0.6))
     value = round(max(low, 1) * portable_math.exp(share * portable_math.log(max(high, 1) / max(low, 1))))

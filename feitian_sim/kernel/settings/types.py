@@ -51,7 +51,7 @@ class WithOwnPolicy(StrictModel):
     def policy_base() -> type[Any]:
         """The class that a user's policy extends."""
 
-    def bound_to(self, create: Callable[[], Any]) -> Self:
+    def bind(self, create: Callable[[], Any]) -> Self:
         """A copy whose :meth:`own_policy` calls ``create``. A run binds each section to the class that it has loaded."""
         bound = self.model_copy()
         bound._create = create
@@ -89,14 +89,14 @@ class FileOrKeys(StrictModel):
 
     @model_validator(mode="after")
     def _file_or_keys(self) -> Self:
-        changed = [key for key in self.unused_keys if getattr(self, key) != parsed_default(type(self), key)]
+        changed = [key for key in self.unused_keys if getattr(self, key) != parse_default(type(self), key)]
         if changed:
             raise ValueError(f"file gives {self.file_gives}: leave {', '.join(changed)} out")
         return self
 
 
 @cache
-def parsed_default(model: type[BaseModel], name: str) -> object:
+def parse_default(model: type[BaseModel], name: str) -> object:
     """The default of a field, parsed as if it were written in a scenario."""
     field = model.model_fields[name]
     default = field.get_default(call_default_factory=True)
@@ -142,7 +142,7 @@ def written(quantity: str) -> Any:
     return quantity
 
 
-def _reader(parse: Callable[[str], Any], what: str, example: str) -> Callable[[Any], Any]:
+def _build_reader(parse: Callable[[str], Any], what: str, example: str) -> Callable[[Any], Any]:
     def read(value: Any) -> Any:
         if isinstance(value, str):
             return parse(value)
@@ -162,28 +162,28 @@ def _schema(what: str, examples: list[str]) -> WithJsonSchema:
 #: Nanoseconds, written ``5ms``, ``1h30m``, ``1year``.
 Duration = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_duration, "time", "10s")),
+    BeforeValidator(_build_reader(units.parse_duration, "time", "10s")),
     PlainSerializer(units.format_duration, return_type=str),
     _schema("a time with a unit (ns, us, ms, s, m, h, d, week, year)", ["10s", "1h30m"]),
 ]
 #: Bytes, written ``64MiB``, ``1TB``.
 Size = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_size, "size", "64MiB")),
+    BeforeValidator(_build_reader(units.parse_size, "size", "64MiB")),
     PlainSerializer(units.format_size, return_type=str),
     _schema("a size with a unit (B, kB, MB, GB, TB, PB, KiB, MiB, GiB, TiB, PiB)", ["64MiB", "1TB"]),
 ]
 #: Bits per second, written ``10Gbit/s``, ``100MB/s``.
 Bandwidth = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_bandwidth, "bandwidth", "100MB/s")),
+    BeforeValidator(_build_reader(units.parse_bandwidth, "bandwidth", "100MB/s")),
     PlainSerializer(units.format_bandwidth, return_type=str),
     _schema("a bandwidth with a unit (bit/s, Mbit/s, Gbit/s, MB/s, MiB/s)", ["10Gbit/s", "100MB/s"]),
 ]
 #: Events per second, written ``2/s``, ``4%/year``.
 Frequency = Annotated[
     float,
-    BeforeValidator(_reader(units.parse_frequency, "rate", "2/s")),
+    BeforeValidator(_build_reader(units.parse_frequency, "rate", "2/s")),
     PlainSerializer(units.format_frequency, return_type=str),
     _schema("how often, per time", ["2/s", "4%/year"]),
 ]

@@ -48,7 +48,7 @@ class CauseChains:
         calls = causes.calls
         self._callers, self._sent, self._ended = (_column(steps) for steps in (calls.callers, calls.sent, calls.ended))
         # The calls by the step of their answer and by that of their arrival, for bisection.
-        self._by_answer, self._by_arrival = _sorted(self._ended), _sorted(_column(calls.arrived))
+        self._by_answer, self._by_arrival = _sort_steps(self._ended), _sort_steps(_column(calls.arrived))
 
     def back_from(self, step: int, start_ns: int | None = None) -> Iterator[Step]:
         """Yield the events from ``step`` back to its root cause. ``start_ns``: start of the period to explain."""
@@ -62,7 +62,7 @@ class CauseChains:
             yield found
             if self.is_root(found):
                 return
-            step = self._before(found, span)
+            step = self._find_previous(found, span)
 
     def last_call_of(self, label: Label, started_ns: int) -> int:
         """Return the trace step at which an unfinished operation's last RPC ended, or was sent if still pending.
@@ -77,7 +77,7 @@ class CauseChains:
         own = bytearray(len(causes) - first)
         own[:1] = b"\1"
         for step in range(first + 1, len(causes)):
-            before = self._before_in_work(step)
+            before = self._find_previous_in_work(step)
             if before >= first:
                 own[step - first] = own[before - first]
         sent = self._sent[self._sent >= first]
@@ -92,10 +92,10 @@ class CauseChains:
         sort = step.label[0]
         return sort == ROOT or step.number == START or (sort == OPERATION and step.label[3] in self._loads)
 
-    def _before(self, step: Step, span: _Span) -> int:
+    def _find_previous(self, step: Step, span: _Span) -> int:
         calls, sort = self._causes.calls, step.label[0]
         if sort == NO_ANSWER:
-            return self._missing(-step.cause, step.other, [])
+            return self._explain_missing_reply(-step.cause, step.other, [])
         if sort == NEEDS and self._is_late(step.number, span):
             return step.other
         if sort == QUEUED:
@@ -110,7 +110,7 @@ class CauseChains:
         """Choose the cause of a step: the step that ``requested`` it, or the step that ``unblocked`` it."""
         if not requested or step.time_ns - self._causes.times[requested] > span.long_ns:
             return unblocked
-        for earlier in self._work_before(unblocked):
+        for earlier in self._walk_work_back(unblocked):
             if earlier <= requested:
                 return unblocked if earlier == requested else requested
             if self._causes.sort(earlier) == NEEDS and self._is_late(earlier, span):
@@ -121,17 +121,17 @@ class CauseChains:
         """Whether the precondition that ``step`` waited for became true more than ``span.long_ns`` into the span."""
         return self._causes.times[self._causes.others[step]] - span.start_ns > span.long_ns
 
-    def _work_before(self, step: int) -> Iterator[int]:
+    def _walk_work_back(self, step: int) -> Iterator[int]:
         """Yield a trace step and the earlier steps of the same operation, continuing past failures."""
         while step != START:
             yield step
-            step = self._before_in_work(step)
+            step = self._find_previous_in_work(step)
 
-    def _before_in_work(self, step: int) -> int:
+    def _find_previous_in_work(self, step: int) -> int:
         cause = self._causes.causes[step]
         return self._causes.others[step] if cause < 0 or self._causes.sort(step) == STATE else cause
 
-    def _missing(self, call: int, gave_up: int, requested: list[int]) -> int:
+    def _explain_missing_reply(self, call: int, gave_up: int, requested: list[int]) -> int:
         """Return the trace step that explains why an RPC was unanswered when its caller gave up at ``gave_up``."""
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
@@ -142,8 +142,8 @@ class CauseChains:
         in_flight = (self._callers == calls.servers[call]) & (self._sent >= arrived) & (self._sent < gave_up)
         in_flight &= (self._ended == 0) | (self._ended > gave_up)
         for nested in np.flatnonzero(in_flight).tolist():
-            if nested not in requested and arrived in takewhile(arrived.__le__, self._work_before(calls.sent[nested])):
-                return calls.ended[nested] or self._missing(nested, gave_up, [*requested, call])
+            if nested not in requested and arrived in takewhile(arrived.__le__, self._walk_work_back(calls.sent[nested])):
+                return calls.ended[nested] or self._explain_missing_reply(nested, gave_up, [*requested, call])
         return arrived
 
 
@@ -158,7 +158,7 @@ def _column(values: object) -> _Column:
     return np.frombuffer(values, dtype=np.int32)  # type: ignore[call-overload, no-any-return]
 
 
-def _sorted(steps: _Column) -> tuple[_Column, npt.NDArray[np.int64]]:
+def _sort_steps(steps: _Column) -> tuple[_Column, npt.NDArray[np.int64]]:
     order = np.argsort(steps, kind="stable")
     return steps[order], order
 

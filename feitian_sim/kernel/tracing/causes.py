@@ -132,7 +132,7 @@ class CausalSimulation(Simulation):
         self._states: dict[str | int, tuple[int, str]] = {}
         super().__init__(*args, **options)
         self.unfinished = _Operations(self)
-        self.facts.subscribe("*", self._reported)
+        self.facts.subscribe("*", self._on_fact)
 
     # Scheduling: each entry of the queue carries the step that made it.
 
@@ -184,7 +184,7 @@ class CausalSimulation(Simulation):
         """See :class:`Simulation`."""
         return cast(C, partial(self._advance, self.cause, False, callback))
 
-    def queued(self, callback: C) -> C:
+    def mark_queued(self, callback: C) -> C:
         """See :class:`Simulation`."""
         return cast(C, partial(self._advance, self.cause, True, callback))
 
@@ -224,7 +224,7 @@ class CausalSimulation(Simulation):
         if started is not None and started[0] != START:
             self.cause = self.causes.add(self.now, self.cause, (NEEDS, started[1]), started[0])
 
-    def _reported(self, _: int, item: Fact) -> None:
+    def _on_fact(self, _: int, item: Fact) -> None:
         steps = self.causes.fact_steps.get(item.kind)
         if steps is None:
             steps = self.causes.fact_steps[item.kind] = array("i")
@@ -290,7 +290,7 @@ def _event_label(callbacks: list[Any], event: Event) -> Label:
 def _process_label(process: simpy.Process) -> Label:
     generator: Any = process._generator
     owner = ""
-    if getattr(generator, "gi_code", None) is Owner._guarded.__code__ and generator.gi_frame is not None:
+    if getattr(generator, "gi_code", None) is Owner._drive.__code__ and generator.gi_frame is not None:
         known = generator.gi_frame.f_locals
         owner, generator = known["self"].name, known["generator"]
     return (PROCESS, getattr(generator, "__qualname__", type(generator).__name__), owner)

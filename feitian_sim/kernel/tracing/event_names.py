@@ -105,7 +105,7 @@ def _process_name(process: simpy.Process) -> EventName:
     owner = ""
     # A process of an owner is driven by the owner's own generator.
     frame = getattr(generator, "gi_frame", None)
-    if frame is not None and generator.gi_code is Owner._guarded.__code__:
+    if frame is not None and generator.gi_code is Owner._drive.__code__:
         owner = frame.f_locals["self"].name
         generator = frame.f_locals["generator"]
         frame = getattr(generator, "gi_frame", None)

@@ -993,7 +993,7 @@ class PanguConfig(StrictModel):
         """The size of a full chunk, or of a piece of a mean file of the dataset if that is smaller."""
         if self.dataset is None:
             return self.chunk_size
-        return int(min(self.chunk_size, self.dataset.file_size.expected() / self.stripe_chunks))
+        return int(min(self.chunk_size, self.dataset.file_size.compute_mean() / self.stripe_chunks))
 
     @property
     def typical_dispatch_ns(self) -> int:

@@ -125,7 +125,7 @@ def _number_disks(cluster: ClusterConfig) -> dict[str, range]:
     """Return the disks for which the name of each machine, and of each disk, stands."""
     disks_by_name = {}
     first = 0
-    for name, kind in cluster.inventory.named():
+    for name, kind in cluster.inventory.list_servers():
         disks = range(first, first + kind.machine.disk_count)
         disks_by_name[name] = disks
         disks_by_name |= {f"{name}/d{index}": disks[index : index + 1] for index in range(len(disks))}

@@ -9,7 +9,7 @@ import numpy as np
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import preloaded, prepare
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
@@ -36,11 +36,13 @@ def fill_is_reproduced(scenario: LintContext) -> Iterator[Problem]:
         size_key = "bytes" if pangu.dataset.fill is None else "fill"
         yield scenario.problem(
             ("pangu", "dataset", size_key),
-            f"the dataset takes {rounded_size(raw_bytes)} raw, and the column fill of the machine list says "
-            f"{rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave "
+            f"the dataset takes {format_rounded_size(raw_bytes)} raw, and the column fill of the machine list says "
+            f"{format_rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave "
             f"{size_key} out to keep it",
         )
-    stated = [fill for fill, (_, kind) in zip(fills, cluster.inventory.named(), strict=True) if kind.machine.disk_count]
+    stated = [
+        fill for fill, (_, kind) in zip(fills, cluster.inventory.list_servers(), strict=True) if kind.machine.disk_count
+    ]
     policy = scenario.create_policy("pangu.placement")
     if policy is None:
         return
@@ -63,7 +65,7 @@ def _is_trial_quick(policy: PlacementPolicy, cluster: ClusterConfig) -> bool:
 
 def _trial_problem(policy: PlacementPolicy, cluster: ClusterConfig, pangu: PanguConfig, used: tuple[int, ...]) -> str:
     """Place a small dataset, and describe the machine that is farthest from its fill; empty if all are close."""
-    names, kinds = zip(*cluster.inventory.named(), strict=True)
+    names, kinds = zip(*cluster.inventory.list_servers(), strict=True)
     racks = np.repeat(np.arange(cluster.racks), [len(rack) for rack in cluster.inventory.by_rack()])
     view = ClusterView(
         names,

@@ -10,9 +10,9 @@ import numpy as np
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Distribution
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.config.cell import CodingConfig, PanguConfig, RepairConfig
 from feitian_sim.pangu.lint.fill import fill_is_reproduced, surveyed_disks_are_filled
@@ -58,14 +58,14 @@ def file_record_limit(scenario: LintContext, path: KeyPath, what: str, size: int
     pangu = scenario.config(PanguConfig)
     assert pangu is not None
     chunk_bytes = pangu.chunk_size
-    reason = f"it must fit into one chunk, and pangu.chunk_size is {rounded_size(chunk_bytes)}"
+    reason = f"it must fit into one chunk, and pangu.chunk_size is {format_rounded_size(chunk_bytes)}"
     return SizeLimit(path, what, size, chunk_bytes, reason)
 
 
 def log_record_limit(scenario: LintContext, path: KeyPath, what: str, size: int | Distribution) -> SizeLimit:
     """Return the size limit of a log record: a quarter of a chunk or one message, whichever is smaller."""
     chunk = file_record_limit(scenario, path, what, size)
-    reason = f"a log record may fill a quarter of a chunk, and pangu.chunk_size is {rounded_size(chunk.max_bytes)}"
+    reason = f"a log record may fill a quarter of a chunk, and pangu.chunk_size is {format_rounded_size(chunk.max_bytes)}"
     quarter = replace(chunk, max_bytes=chunk.max_bytes // 4, reason=reason)
     return min(quarter, message_limit(scenario, path, what, size, SMALL_MESSAGE_BYTES), key=lambda limit: limit.max_bytes)
 
@@ -93,12 +93,12 @@ def dataset_fits(scenario: LintContext) -> Iterator[Problem]:
         return
     scheme = pangu.scheme
     needed, there = pangu.dataset.bytes * scheme.width // scheme.data_count, cluster.capacity_bytes
-    kept_as = f"stripes of {scheme.name}" if scheme.is_code else counted(scheme.width, "replica")
+    kept_as = f"stripes of {scheme.name}" if scheme.is_code else pluralize(scheme.width, "replica")
     if needed > there:
         yield scenario.problem(
             ("pangu", "dataset", "bytes"),
-            f"{DATASET_TOO_LARGE}: {rounded_size(pangu.dataset.bytes)} in "
-            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}. Add machines; with a "
+            f"{DATASET_TOO_LARGE}: {format_rounded_size(pangu.dataset.bytes)} in "
+            f"{kept_as} need {format_rounded_size(needed)}, the disks hold {format_rounded_size(there)}. Add machines; with a "
             "smaller dataset, `feitian assess` shows how much a cluster holds (design.capacity_bytes)",
         )
 
@@ -115,7 +115,7 @@ def page_cache_fits(scenario: LintContext) -> Iterator[Problem]:
     if pangu is not None and pangu.page_cache and scenario.is_valid(("pangu", "page_cache"), ("cluster",)):
         _, memory_bytes = find_server_memory(scenario.cluster)
         if pangu.page_cache > memory_bytes:
-            message = f"this is the cache of one server, which has {rounded_size(memory_bytes)} of memory"
+            message = f"this is the cache of one server, which has {format_rounded_size(memory_bytes)} of memory"
             yield scenario.problem(("pangu", "page_cache"), f"{message}: lower it, or raise cluster.machine.memory")
 
 
@@ -127,14 +127,14 @@ def page_cache_suits_the_dataset(scenario: LintContext) -> Iterator[Problem]:
     stored_bytes = pangu.dataset.bytes * (1 if pangu.code else pangu.replicas) // servers
     for path, load in scenario.items("load") if pangu.page_cache is None else ():
         if isinstance(load, ReadLoad | MixLoad) and isinstance(load.popularity, ZipfPopularity):
-            files = min(100_000, math.ceil(pangu.dataset.bytes / max(1.0, pangu.dataset.file_size.expected())))
+            files = min(100_000, math.ceil(pangu.dataset.bytes / max(1.0, pangu.dataset.file_size.compute_mean())))
             size_bytes = min(memory_bytes // 2, int(_CACHED_SHARE * stored_bytes))
             sizes = np.full(files, pangu.dataset.bytes // files)
             caches = SteadyCaches(pangu, servers * size_bytes, sizes, [estimate_demand(load, sizes)])
             if caches.hit_ratio >= _ADVISED_HIT_RATIO:
                 yield scenario.problem(
                     (*path, "popularity"),
-                    f"every read goes to a disk, but {rounded_size(size_bytes)} of page cache on each server would serve "
+                    f"every read goes to a disk, but {format_rounded_size(size_bytes)} of page cache on each server would serve "
                     f"about {caches.hit_ratio:.0%} of these: set pangu.page_cache to your servers' cache, or to 0B",
                 )
 
@@ -146,7 +146,9 @@ def recorded_files_fit_a_chunk(scenario: LintContext) -> Iterator[Problem]:
         return
     for path, load in scenario.items("load"):
         if isinstance(load, FileHistoryLoad) and load.ratios.write and load.file_size > pangu.chunk_size:
-            message = f"a recorded file is at most a chunk, which is {rounded_size(pangu.chunk_size)} (pangu.chunk_size)"
+            message = (
+                f"a recorded file is at most a chunk, which is {format_rounded_size(pangu.chunk_size)} (pangu.chunk_size)"
+            )
             yield scenario.problem((*path, "file_size"), message)
 
 
@@ -254,10 +256,10 @@ def minimum_applies(scenario: LintContext) -> Iterator[Problem]:
         if (has_logs or has_blocks) and not can_lose(scenario, "machine"):
             return
         if has_logs:
-            message = f"a log is replicated, and needs servers for all {counted(pangu.replicas, 'replica')}"
+            message = f"a log is replicated, and needs servers for all {pluralize(pangu.replicas, 'replica')}"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to it")
         if has_blocks and pangu.code is None and pangu.min_block_replicas != pangu.min_replicas:
-            message = f"block writes continue with {pangu.min_block_replicas} of {counted(pangu.replicas, 'replica')}"
+            message = f"block writes continue with {pangu.min_block_replicas} of {pluralize(pangu.replicas, 'replica')}"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to them")
 
 

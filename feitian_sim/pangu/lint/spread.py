@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.config import MixLoad, ReadLoad, WriteLoad
@@ -46,7 +46,7 @@ def zonal_disks_fit(scenario: LintContext) -> Iterator[Problem]:
     rules = home_rules(policy, pangu, view)
     if regional := [name for zone, name in enumerate(names) if zone not in rules]:
         why = policy.keeps_no_rule or (
-            f"add machines or racks for {counted(pangu.replicas, 'replica')} in each zone, or choose this with "
+            f"add machines or racks for {pluralize(pangu.replicas, 'replica')} in each zone, or choose this with "
             f"pangu.spread.zone"
         )
         message = f"the disks of VMs in {', '.join(regional)} have replicas in other zones, which slows every write"
@@ -71,7 +71,7 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
     elif pangu.replicas > machines and (user := _find_user_of_replicas(scenario, pangu)) is not None:
         path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
         having = " with disks" if machines < cluster.server_count else ""
-        message = f"{counted(pangu.replicas, 'replica')} need as many machines; the cluster has {machines}{having}"
+        message = f"{pluralize(pangu.replicas, 'replica')} need as many machines; the cluster has {machines}{having}"
         yield scenario.problem(path, message + user)
     elif pangu.spread is not None and pangu.spread.zone is not None and not cluster.zone_names:
         message = "the cluster has no zones: add cluster.zones or a zone column to its machine list, or limit racks"
@@ -254,7 +254,7 @@ def _schemes(pangu: PanguConfig) -> list[Redundancy]:
 
 
 def _named(scheme: Redundancy) -> str:
-    return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else counted(scheme.width, "replica")
+    return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else pluralize(scheme.width, "replica")
 
 
 def _word(level: str) -> str:
@@ -275,7 +275,7 @@ def _view(scenario: LintContext) -> ClusterView:
     power_domain, zone = np.array(cluster.rack_power_domains)[rack], np.array(cluster.rack_zones)[rack]
     view = ClusterView([""] * len(rack), rack, power_domain, disks > 0, disks, zone)
     if absent := set(scenario.list_absent()):
-        view.joins_later[:] = [name in absent for name, _ in cluster.inventory.named()]
+        view.joins_later[:] = [name in absent for name, _ in cluster.inventory.list_servers()]
     return view
 
 
@@ -292,7 +292,7 @@ def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
     if racks == width:
         yield scenario.problem(
             ("cluster", "racks"),
-            f"no spare failure domain: {counted(racks, 'rack')} for {racks} {pieces}; after the loss of one no "
+            f"no spare failure domain: {pluralize(racks, 'rack')} for {racks} {pieces}; after the loss of one no "
             f"chunk can have "
             f"its {pieces} on different racks; add a rack",
         )

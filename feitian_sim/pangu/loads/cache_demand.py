@@ -22,12 +22,12 @@ def estimate_demand(load: ReadLoad | WriteLoad | AppendLoad | MixLoad, file_size
     read_bytes, written_bytes = np.zeros(len(file_sizes)), 0.0
     for operation, key in (("write", "file_size"), ("append", "record_size")):
         if weights.get(operation):
-            written_bytes += weights[operation] * getattr(load, key).expected()
+            written_bytes += weights[operation] * getattr(load, key).compute_mean()
     if isinstance(load, ReadLoad | MixLoad) and load.over == "dataset" and load.traffic_class != "background":
         popularity = np.ones(len(file_sizes))
         if isinstance(load.popularity, ZipfPopularity):
             popularity = powers(np.cumsum(popularity), -load.popularity.exponent)
-        sizes = np.minimum(file_sizes, math.inf if load.read_size is None else load.read_size.expected())
+        sizes = np.minimum(file_sizes, math.inf if load.read_size is None else load.read_size.compute_mean())
         read_bytes = weights["read"] * popularity / sum_in_order(popularity) * sizes
     total_weight = plain_sum(weights.values())
     cycle_s = _CLIENT_ACCESS_S + (sum_in_order(read_bytes) + written_bytes) / total_weight / _CLIENT_BYTES_PER_S

@@ -45,25 +45,27 @@ def _measure_spacing(load: ClientLoad | OnlineLoad, cluster: ClusterConfig) -> f
 def _estimate_bytes(load: ClientLoad | OnlineLoad, pangu: PanguConfig) -> tuple[float, float, float]:
     """Return the mean bytes of an operation: its own, those on its client's NIC, and those on the disks."""
     read_bytes = file_bytes = record_bytes = 0.0
-    stored_bytes = pangu.dataset.file_size.expected() if pangu.dataset else pangu.chunk_size
+    stored_bytes = pangu.dataset.file_size.compute_mean() if pangu.dataset else pangu.chunk_size
     # Clients send each replica of a log or a random access file.
     records_sent = pangu.replicas if isinstance(load, OnlineLoad) else 1
     match load:
         case ReadLoad():
-            read_bytes = min(stored_bytes, load.read_size.expected()) if load.read_size else stored_bytes
+            read_bytes = min(stored_bytes, load.read_size.compute_mean()) if load.read_size else stored_bytes
         case WriteLoad():
-            file_bytes = load.file_size.expected()
+            file_bytes = load.file_size.compute_mean()
         case AppendLoad():
-            record_bytes = load.record_size.expected()
+            record_bytes = load.record_size.compute_mean()
         case MixLoad(ratios=ratios):
             total = ratios.read + ratios.write + ratios.append
-            read_bytes = ratios.read / total * (load.read_size.expected() if load.read_size else stored_bytes)
-            file_bytes = ratios.write / total * (load.file_size.expected() if load.file_size else 0)
-            record_bytes = ratios.append / total * (load.record_size.expected() if load.record_size else 0)
+            read_bytes = ratios.read / total * (load.read_size.compute_mean() if load.read_size else stored_bytes)
+            file_bytes = ratios.write / total * (load.file_size.compute_mean() if load.file_size else 0)
+            record_bytes = ratios.append / total * (load.record_size.compute_mean() if load.record_size else 0)
         case OnlineLoad(mix=OnlineMix() as mix):
             total = mix.read + mix.write + mix.append
-            read_bytes = mix.read * mix.read_size.expected() / total
-            record_bytes = (mix.write * mix.write_size.expected() + mix.append * mix.append_size.expected()) / total
+            read_bytes = mix.read * mix.read_size.compute_mean() / total
+            record_bytes = (
+                mix.write * mix.write_size.compute_mean() + mix.append * mix.append_size.compute_mean()
+            ) / total
         case OnlineLoad():
             read_bytes = load.block_size
     overhead = 1 / pangu.scheme.data_share_ratio if pangu.codes_on_write else pangu.replicas
@@ -104,6 +106,6 @@ def _estimate_busy_machines(
         factor = max([1.0, *(stage.factor for stage in load.stages)]) * (max(load.day.factors) if load.day else 1)
         asked_per_s = load.arrival.rate * (factor + math.fsum(crowd.factor - 1 for crowd in load.crowds))
     else:
-        think_s = load.think.expected() / SECOND if load.think else 0.0
+        think_s = load.think.compute_mean() / SECOND if load.think else 0.0
         asked_per_s = (load.client_count(cluster.server_count) or 0) / (think_s + max(fastest_s, client_s, 2 * message_s))
     return min(asked_per_s, served_per_s) * client_s

@@ -17,7 +17,7 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.moves import Moves
@@ -245,6 +245,6 @@ class Drains:
         racks = len(np.unique(view.rack[open_to_all]))
         return (
             f"no server can take the replica under placement {self._context.config.placement}: "
-            f"{counted(len(open_to_all), 'server')} in {counted(racks, 'rack')} accept replicas, "
+            f"{pluralize(len(open_to_all), 'server')} in {pluralize(racks, 'rack')} accept replicas, "
             f"and the chunk has {len(self._context.group(chunk))}"
         )

@@ -97,7 +97,7 @@ def latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: s
     found = tables.durations(ended, ends_as, *what)
     if found is None or ended is None:
         return found
-    return mark_shortened(found.repeated(weights(done)), tables, done["time_s"])
+    return mark_shortened(found.repeat(weights(done)), tables, done["time_s"])
 
 
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
@@ -167,7 +167,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
 def repair_total(amount: float, tables: Tables) -> float:
     """Return ``amount``, marked as a lower bound if repairs are unfinished or a failure is still undetected."""
-    return tables.bounded(amount, "hardware.traffic", "repair")
+    return tables.mark_if_unfinished(amount, "hardware.traffic", "repair")
 
 
 def _has_repairs(tables: Tables) -> bool:
@@ -215,7 +215,7 @@ def recovery_s(tables: Tables) -> Measured:
     """Return, per repaired chunk, the seconds from entering the repair queue until its copy was restored."""
     repairs = tables.columns(_REPAIR)
     found = tables.durations(repairs["time_s"] - repairs["queued_s"] if repairs else None, _REPAIR)
-    return found.repeated(repairs["chunks"]) if repairs and found is not None else found
+    return found.repeat(repairs["chunks"]) if repairs and found is not None else found
 
 
 def replicas_missing(tables: Tables) -> Measured:

@@ -34,7 +34,7 @@ def _move_total(amount: float, tables: Tables) -> float:
     """Return ``amount``, marked as a lower bound if a move, a drain or rebalancing is unfinished."""
     if isinstance(_balance_total(tables), AtLeast):
         return AtLeast(amount)
-    return tables.bounded(tables.bounded(amount, _MOVE), "pangu.drained")
+    return tables.mark_if_unfinished(tables.mark_if_unfinished(amount, _MOVE), "pangu.drained")
 
 
 def _moved_bytes(tables: Tables, **values: object) -> float:
@@ -329,7 +329,7 @@ METRICS: tuple[Metric, ...] = (
         "B",
         "Bytes of replicas that were moved between the disks of one server (pangu.disk_move: sum of size_bytes). A "
         "lower bound while such a move is open.",
-        lambda tables: tables.bounded(tables.total("pangu.disk_move", "size_bytes"), "pangu.disk_move"),
+        lambda tables: tables.mark_if_unfinished(tables.total("pangu.disk_move", "size_bytes"), "pangu.disk_move"),
         label="data moved between disks",
         category="total",
         better="lower",

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.kernel.measures.intervals import merge_intervals
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables, rows
 from feitian_sim.pangu.facts.core import (
     REPAIR,
@@ -81,7 +81,7 @@ def find_delay_periods_s(tables: Tables) -> Column:
         end_s = min(dead.time_s + delay_s, _find_next_s(returns_s, np.array([dead.time_s]))[0])
         if dead.replicas:
             waits.append([dead.time_s, end_s if end_s <= tables.duration_s else np.inf])
-    waits_s = np.array(merged(map(tuple, waits))).reshape(-1, 2)
+    waits_s = np.array(merge_intervals(map(tuple, waits))).reshape(-1, 2)
     idle_s = np.r_[-np.inf, find_copy_periods_s(tables).ravel(), np.inf].reshape(-1, 2)
     return _intersect(_intersect(waits_s, idle_s), find_risk_periods_s(tables))
 

@@ -113,7 +113,7 @@ _METRICS: tuple[Metric, ...] = (
         "pangu.stripes_coded_count",
         "",
         "Stripes made of replicated chunks during the run (pangu.stripe_coded). A lower bound while chunks wait.",
-        lambda tables: tables.bounded(tables.count(_CODED), _CODED),
+        lambda tables: tables.mark_if_unfinished(tables.count(_CODED), _CODED),
         label="stripes encoded",
         category="total",
     ),
@@ -122,7 +122,9 @@ _METRICS: tuple[Metric, ...] = (
         "B",
         "Bytes read and written to make these stripes (pangu.stripe_coded: data_bytes + written_bytes). A lower bound "
         "while chunks wait.",
-        lambda tables: tables.bounded(tables.total(_CODED, "data_bytes") + tables.total(_CODED, "written_bytes"), _CODED),
+        lambda tables: tables.mark_if_unfinished(
+            tables.total(_CODED, "data_bytes") + tables.total(_CODED, "written_bytes"), _CODED
+        ),
         label="erasure coding traffic",
         category="total",
         better="lower",

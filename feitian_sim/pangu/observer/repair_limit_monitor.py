@@ -43,7 +43,7 @@ class RepairLimitMonitor:
             self._durations_ns[self._limit] += self._sim.now - self._since_ns
         self._since_ns = self._sim.now
 
-    def started(self, flow: Flow) -> None:
+    def on_flow_started(self, flow: Flow) -> None:
         """Start tracking a background transfer if its target is receiving a repair clone."""
         core = self._masters.core
         target = flow.machines[-1].index
@@ -56,7 +56,7 @@ class RepairLimitMonitor:
         if view.clones_in[target] or is_gathering:
             self._flows.add(flow)
 
-    def ended(self, flow: Flow) -> None:
+    def on_flow_ended(self, flow: Flow) -> None:
         """Record whether a tracked transfer that is about to end has moved a byte."""
         if flow in self._flows:
             self._flows.remove(flow)

@@ -10,7 +10,7 @@ import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.placement.bulk import apart, draw_fitting, draw_within, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.members import Members, can_hold
@@ -76,7 +76,7 @@ class CellPlacement(PlacementPolicy):
         for cell in range(count if self._given else 0):
             if self._given and self._given.room(view, (self._cell == cell) * replicas, replicas) < replicas:
                 raise ScenarioError(
-                    f"a cell of {counted(int(np.sum(self._cell == cell)), 'server')} cannot keep the spread "
+                    f"a cell of {pluralize(int(np.sum(self._cell == cell)), 'server')} cannot keep the spread "
                     f"rule {self._given} for "
                     f"{replicas} pieces: raise cell_size"
                 )
@@ -170,7 +170,7 @@ class CellPlacement(PlacementPolicy):
                 racks = len(np.unique(view.rack[free]))
                 raise PlacementImpossible(
                     f"{self._replicas} replicas need a cell with as many racks with a living server that has room; "
-                    f"no cell has, with {counted(racks, 'rack')} in all"
+                    f"no cell has, with {pluralize(racks, 'rack')} in all"
                 )
             return int(stream.choice(whole))
         near = free[self.cells[free] == self.cells[chosen[0]]]

@@ -10,7 +10,7 @@ import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.placement.bulk import apart, draw_again_until, draw_fitting, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.members import Members
@@ -85,7 +85,7 @@ class NodeGroupPlacement(PlacementPolicy):
         if self.machine_window >= width - 1:
             return ""
         remedy = f"write {{kind: node-group, machine_window: {2 * width}}}"
-        return f"a window of {counted(self.machine_window, 'server')} is too small: {remedy}"
+        return f"a window of {pluralize(self.machine_window, 'server')} is too small: {remedy}"
 
     def next_server(
         self,

@@ -23,7 +23,7 @@ from pydantic import PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
 from feitian_sim.kernel.errors import PluginError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
@@ -97,7 +97,7 @@ def _explain_failure(policy: PlacementPolicy, view: ClusterView, count: int, req
         places = len(np.unique(view.rack[is_open])) if "rack" in policy.spreads_over else int(is_open.sum())
     if places < count and not servers - full < count <= servers:
         return ""
-    return f"{DISKS_FULL}: {full} of {counted(servers, 'server')} do not have {size_bytes} bytes free on each disk"
+    return f"{DISKS_FULL}: {full} of {pluralize(servers, 'server')} do not have {size_bytes} bytes free on each disk"
 
 
 class Sampling(NamedTuple):
@@ -528,7 +528,7 @@ def chosen(
     existing: Sequence[int] = requested.get("existing", ())
     if len(servers) != replicas:
         raise _invalid_result(
-            policy, f"gave {counted(len(servers), 'server')} where {replicas} were requested: {servers}"
+            policy, f"gave {pluralize(len(servers), 'server')} where {replicas} were requested: {servers}"
         )
     if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing) and not _shares_machines(policy):
         raise _invalid_result(

@@ -23,7 +23,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.survey.layout import Layout, blocks
 
@@ -76,7 +76,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
     """
     servers, replicas = len(layout.servers), layout.replicas
     if not 0 <= failures <= servers:
-        raise ValueError(f"{failures} of {counted(servers, 'server')} cannot fail")
+        raise ValueError(f"{failures} of {pluralize(servers, 'server')} cannot fail")
     chance = subset_chance(servers, failures, replicas)
     expected = layout.chunks * chance
     first = len(layout.codes) * chance

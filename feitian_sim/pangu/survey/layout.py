@@ -11,7 +11,7 @@ from itertools import combinations
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.dataset import piece_lengths, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Servers, all_differ
@@ -152,7 +152,7 @@ class Layout:
         """Encode each sorted row of servers as one integer. Raises ValueError if 64 bits are not enough."""
         width = sets.shape[1]
         if self.view.count**width >= 2**63:
-            raise ValueError(f"sets of {width} among {counted(self.view.count, 'server')} are too many to be numbered")
+            raise ValueError(f"sets of {width} among {pluralize(self.view.count, 'server')} are too many to be numbered")
         codes = np.zeros(len(sets), dtype=np.int64)
         for column in range(width):
             codes = codes * self.view.count + sets[:, column]

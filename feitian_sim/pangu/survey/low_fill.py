@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 
 #: Below this fill, results that depend on the fill get a warning. Assumption: clusters in production are fuller.
@@ -20,6 +20,6 @@ def low_fill_warning(config: PanguConfig, cluster: ClusterConfig, figures: str) 
     if data is None or data.bytes / config.scheme.data_share_ratio >= LOW_FILL * raw_bytes:
         return ""
     return (
-        f"the disks are less than {100 * LOW_FILL:g} % full ({rounded_size(data.bytes)} of data, "
-        f"{rounded_size(raw_bytes)} raw): {figures} hold for this fill only. Set pangu.dataset.bytes to the planned size"
+        f"the disks are less than {100 * LOW_FILL:g} % full ({format_rounded_size(data.bytes)} of data, "
+        f"{format_rounded_size(raw_bytes)} raw): {figures} hold for this fill only. Set pangu.dataset.bytes to the planned size"
     )

@@ -19,7 +19,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.survey.bursts import ALL_PAIRS, BurstRisk, all_bursts, destroying, estimated_risk, missing_pieces
 from feitian_sim.pangu.survey.domain_losses import by_domain
@@ -44,7 +44,7 @@ def stripe_burst_risk(
     """
     servers = len(layout.servers)
     if not 0 <= failures <= servers:
-        raise ValueError(f"{failures} of {counted(servers, 'server')} cannot fail")
+        raise ValueError(f"{failures} of {pluralize(servers, 'server')} cannot fail")
     rows = _distinct_rows(layout, code)
     if not failures or not layout.chunks:
         return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)

@@ -12,7 +12,7 @@ from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
 from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.kernel.number_format import counted, format_number, format_row
+from feitian_sim.kernel.number_format import format_number, format_row, pluralize
 from feitian_sim.report.commands import sweep
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, is_always_idle, read_comparison_table
@@ -32,9 +32,9 @@ def build_report(folder: Path) -> Report:
         return sweep.build_report(folder)
     document = read_document(folder / Compare.document_file)
     summary = sweep.read_finished(folder, "summary.json")
-    size = f"comparison of {counted(len(list_columns(document)), 'variant')}"
+    size = f"comparison of {pluralize(len(list_columns(document)), 'variant')}"
     if document["conditions"]:
-        size += f" under {counted(len(document['conditions']), 'condition')}"
+        size += f" under {pluralize(len(document['conditions']), 'condition')}"
     return replace(
         describe_comparison(document),
         title=summary["scenario"],

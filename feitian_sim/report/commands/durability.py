@@ -13,7 +13,14 @@ from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.durability.study import COST, Durability
 from feitian_sim.experiments.losses.figures import describe_methods, format_method
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.number_format import DOLLARS, PROBABILITY, choose_scale, counted, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import (
+    DOLLARS,
+    PROBABILITY,
+    choose_scale,
+    format_quantity,
+    format_seconds,
+    pluralize,
+)
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.model import Heading, Listing, Priority, Report, Row, Table, Text
@@ -198,7 +205,7 @@ def _tabulate_methods(document: Part) -> Table:
             if result["effective_samples"] is not None:
                 samples = f"{result['effective_samples']:,.0f}"
             rows.append(Row((format_method(method), *(column[index] for column in columns), samples, use)))
-    runs = f"{counted(document['runs'], 'simulated run')} of {format_seconds(document['variants'][0]['horizon_s'])}"
+    runs = f"{pluralize(document['runs'], 'simulated run')} of {format_seconds(document['variants'][0]['horizon_s'])}"
     return Table(
         title="The three methods",
         columns=("method", *(metric["label"] for metric in metrics), "effective samples", "result"),

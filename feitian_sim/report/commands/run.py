@@ -16,7 +16,7 @@ from feitian_sim.experiments.results.job_times import measure_job_times
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.data.cluster_snapshot import read_worst_moment
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.model import Link, Report, Section, Text
@@ -55,7 +55,7 @@ def build_report(folder: Path) -> Report:
     """Return the report of the results of a run. Raises EnvironmentFailure if the folder is damaged."""
     results = Results(folder)
     if results.interrupted and not (folder / "summary.json").is_file():
-        sentence = f"Interrupted after {counted(results.runs, 'finished run')}. Continue with `feitian resume`."
+        sentence = f"Interrupted after {pluralize(results.runs, 'finished run')}. Continue with `feitian resume`."
         return Report(title=results.name, sections=[Text(sentences=[sentence], is_summary=True)])
     data = RunData(folder)
     sections: list[Section] = [tabulate_summary(data)]

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, read_sweep_table
@@ -27,7 +27,7 @@ def build_report(folder: Path) -> Report:
     table = read_sweep_table(summary)
     return Report(
         title=summary["scenario"],
-        conditions=describe_study(f"sweep of {counted(len(table.variants), 'variant')}", summary),
+        conditions=describe_study(f"sweep of {pluralize(len(table.variants), 'variant')}", summary),
         question=summary["question"],
         sections=[
             Text(
@@ -47,7 +47,7 @@ def build_report(folder: Path) -> Report:
 
 def describe_study(size: str, summary: Part) -> str:
     """Return the header of a study with this summary.json. ``size`` is a phrase such as ``sweep of 3 variants``."""
-    runs = f"{counted(summary['runs'], 'run')} of each"
+    runs = f"{pluralize(summary['runs'], 'run')} of each"
     return ", ".join((size, runs, *summary["shared_settings"]))
 
 

@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.confinement import child, output_file, writ
 from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.store import StagedFolder
-from feitian_sim.kernel.measures.request_bins import binned_kinds
+from feitian_sim.kernel.measures.request_bins import list_binned_kinds
 from feitian_sim.kernel.measures.tables import count_rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
@@ -112,7 +112,7 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
         notices.append("The experiment was interrupted. This run of it is complete.")
     if (runs := len(run.results.digests)) > 1:
         notices.append(f"This is run {run.number} of {runs:,}. For another, use feitian explore --run 0 to {runs - 1}.")
-    if binned_kinds(run.facts):
+    if list_binned_kinds(run.facts):
         notices.append(
             "The batched model records latency histograms, not single requests. The plots of requests show means over "
             "sampling intervals, and no request can be listed or traced."

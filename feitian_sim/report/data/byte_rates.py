@@ -13,7 +13,7 @@ from itertools import pairwise
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import blocks, peek
-from feitian_sim.kernel.measures.intervals import Interval, merged
+from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.report.data.series import Floats, held, window_of
 
@@ -65,11 +65,11 @@ def fit_windows_to_copies(run: Tables, purposes: Sequence[str], cuts_s: Sequence
             active += zip(
                 totals["time_s"][:-1][has_moved].tolist(), totals["time_s"][1:][has_moved].tolist(), strict=True
             )
-    active = merged(active)
+    active = merge_intervals(active)
     width_s = min(max_width_s, sum(end_s - start_s for start_s, end_s in active) / _MIN_COPY_WINDOWS)
     edges_s = [0.0, run.duration_s]
     # A pause that is shorter than a window does not end a stretch of copying.
-    for start_s, padded_end_s in merged([(start_s, end_s + width_s) for start_s, end_s in active]):
+    for start_s, padded_end_s in merge_intervals([(start_s, end_s + width_s) for start_s, end_s in active]):
         end_s = padded_end_s - width_s
         inner_cuts_s = sorted(cut_s for cut_s in cuts_s if start_s < cut_s < end_s)
         for first_s, last_s in pairwise([start_s, *inner_cuts_s, end_s]):

@@ -21,7 +21,7 @@ from feitian_sim.experiments.replay.message_recording import CLIENT_ROLE, MAX_ME
 from feitian_sim.experiments.replay.repetition import Repetition, repeat_run
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.report.data.series import natural_order
 from feitian_sim.report.data.stored_run import StoredRun
@@ -184,7 +184,7 @@ def _list_omissions(recording: MessageRecording, chosen: set[str], repetition: R
         if len(outside := set(pair) - chosen) == 1 and pair[0] != pair[1]:
             others[recording.get_process(outside.pop()).role] += count
     if others:
-        yield f"Not shown: {counted(others.total(), 'message')} to or from other processes: {_format_counts(others)}."
+        yield f"Not shown: {pluralize(others.total(), 'message')} to or from other processes: {_format_counts(others)}."
     if repetition.eliding_keys:
         yield (
             "Heartbeats that are certain to arrive are not simulated, and so not shown. To see them, run the scenario "

@@ -9,7 +9,7 @@ from operator import attrgetter
 from feitian_sim.experiments.answer.goals import part_of
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
+from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds, pluralize
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Priority, Row, Section, Table
 from feitian_sim.report.sections.estimates import add_coverage
@@ -65,7 +65,7 @@ def describe_outcome(rollout: RolloutHistory) -> str:
 
 
 def _tabulate_conditions(data: RunData, run: Tables, run_count: int) -> Table:
-    rows = [Row(("simulated", f"{counted(run_count, 'run')} of {format_seconds(run.duration_s)}"))]
+    rows = [Row(("simulated", f"{pluralize(run_count, 'run')} of {format_seconds(run.duration_s)}"))]
     if run.warmup_s:
         rows.append(Row(("warm-up", f"the first {format_seconds(run.warmup_s)} are left out of the metrics")))
     if data.baseline is not None:
@@ -100,7 +100,9 @@ def _tabulate_rollout(rollout: RolloutHistory, scope: str) -> Table:
         columns=("role", "version", "processes", "batches", "start", "duration", "gates"),
         rows=rows,
         numeric=(2, 3, 4, 5),
-        legend=f"{counted(rollout.machines_affected, 'machine')} ran a new version." if rollout.machines_affected else "",
+        legend=f"{pluralize(rollout.machines_affected, 'machine')} ran a new version."
+        if rollout.machines_affected
+        else "",
         priority=Priority.DETAIL,
     )
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.answer.text import found_text
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.model import Cell, Mark, Row, Table, Text
 
 
@@ -36,7 +36,7 @@ def tabulate_expectations(verdicts: Sequence[Verdict], run_count: int) -> Table:
 def describe_success(verdicts: Sequence[Verdict]) -> str:
     """Return a phrase if there are expectations and all of them passed, and otherwise an empty string."""
     has_passed = bool(verdicts) and all(verdict.held for verdict in verdicts)
-    return f"{len(verdicts)} of {counted(len(verdicts), 'expectation')} passed" if has_passed else ""
+    return f"{len(verdicts)} of {pluralize(len(verdicts), 'expectation')} passed" if has_passed else ""
 
 
 def list_failures(verdicts: Sequence[Verdict]) -> list[str]:

@@ -7,7 +7,7 @@ from operator import attrgetter
 
 from feitian_sim.experiments.assessment.model import Movement, Survey
 from feitian_sim.experiments.assessment.table import DesignTable
-from feitian_sim.kernel.number_format import PROBABILITY, counted, format_labelled, format_number, format_row
+from feitian_sim.kernel.number_format import PROBABILITY, format_labelled, format_number, format_row, pluralize
 from feitian_sim.report.model import Heading, Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
@@ -115,4 +115,4 @@ def _format_movement(movement: Movement | None) -> str:
 
 def _format_servers(count: int, verb: str) -> str:
     """Return ``1 server fails`` or ``3 servers fail``."""
-    return f"{counted(count, 'server')} {verb}{'s' * (count == 1)}"
+    return f"{pluralize(count, 'server')} {verb}{'s' * (count == 1)}"

@@ -7,7 +7,7 @@ from itertools import islice
 from pathlib import Path
 
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.model import Priority, Row, Section, Table, Text
 
 _MAX_ROWS = 10
@@ -31,5 +31,5 @@ def describe_query(path: Path, scope: str, priority: Priority) -> Section:
             return Text(title=title, sentences=[f"{path.name} has a value that is too long to show."], priority=priority)
     if not rows:
         return Text(title=title, sentences=["No rows."], priority=priority)
-    legend = f"{path.name} has {counted(more, 'more row')}." if more else ""
+    legend = f"{path.name} has {pluralize(more, 'more row')}." if more else ""
     return Table(title=title, columns=columns, rows=rows, legend=legend, priority=priority)

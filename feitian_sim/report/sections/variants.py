@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.kernel.number_format import counted, format_row, format_seconds
+from feitian_sim.kernel.number_format import format_row, format_seconds, pluralize
 from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantVerdict
 from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Table, Text
 from feitian_sim.report.sections.estimates import COVERAGE_LEGEND, ESTIMATE_LEGEND, add_coverage, format_count
@@ -81,7 +81,7 @@ def list_failures(table: VariantTable) -> list[str]:
     for text, results in table.expectations.items():
         count = sum(bool(result and result.verdict.runs_failed and not result.is_expected) for result in results)
         if count:
-            sentences.append(f"Expectation failed in {count} of {counted(len(results), 'variant')}: {text.strip()}.")
+            sentences.append(f"Expectation failed in {count} of {pluralize(len(results), 'variant')}: {text.strip()}.")
     return sentences
 
 

@@ -10,7 +10,7 @@ from feitian_sim.experiments.answer.simulated_share import shared_layout_sentenc
 from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_warning
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted, format_number
+from feitian_sim.kernel.number_format import format_number, pluralize
 from feitian_sim.report.sections.details import describe_outcome
 from feitian_sim.report.sections.estimates import format_count
 
@@ -22,10 +22,10 @@ def list_warnings(answer: Answer, run: Tables, values: Mapping[str, float], scop
     """
     yield from _warn_of_backlogs(answer, scope)
     if misplaced_count := values.get("pangu.misplaced_chunks_count"):
-        chunks = counted(ceil(misplaced_count), "chunk") + (" on average" if scope else "")
+        chunks = pluralize(ceil(misplaced_count), "chunk") + (" on average" if scope else "")
         yield create_warning("placement-broken", f"at the end, the placement rule is still broken for {chunks}")
     if answer.failed_job_count:
-        jobs = counted(answer.failed_job_count, "job")
+        jobs = pluralize(answer.failed_job_count, "job")
         yield create_warning("jobs-failed", f"{jobs} failed{scope}: {answer.job_failure_reasons}")
     for rollout in rollouts_of(run):
         if rollout.paused_s is not None:

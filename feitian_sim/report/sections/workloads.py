@@ -10,7 +10,7 @@ from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.answer.text import AFFECTED, label_phases
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds, pluralize
 from feitian_sim.report.model import Cell, Priority, Row, Table, Text, Tile
 from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, ESTIMATE_MARK, format_count
 from feitian_sim.report.sections.timeline import format_times
@@ -83,7 +83,9 @@ def list_workload_tiles(answer: Answer, scope: str = "") -> list[Tile]:
             notes = [f"p99 {cells.p99}"]
         else:
             value = cells.p50
-            notes = [f"median of {counted(load.count, load.noun)}" if load.count > 1 else counted(load.count, load.noun)]
+            notes = [
+                f"median of {pluralize(load.count, load.noun)}" if load.count > 1 else pluralize(load.count, load.noun)
+            ]
         notes.append(f"{cells.failed} failed")
         if _has_unanswered([cells]):
             notes.append(f"{cells.unanswered} unanswered")
@@ -204,7 +206,7 @@ def _list_remarks(answer: Answer) -> Iterator[str]:
             yield f"Workload {load.name} recorded no individual requests."
         elif load.progress_bytes_per_s is not None:
             speed = format_quantity(load.progress_bytes_per_s, "B/s")
-            yield f"Workload {load.name} moved {speed}, with {counted(load.count, load.noun)} still in progress."
+            yield f"Workload {load.name} moved {speed}, with {pluralize(load.count, load.noun)} still in progress."
     for noun, names in names_by_noun.items():
         yield f"For {join_words(names)}, a request is a whole {noun}."
     if get_detail_priority(answer) is Priority.DETAIL:

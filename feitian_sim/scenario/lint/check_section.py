@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm.swarm import PROFILES
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.lint.rules import uses_blocks
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
@@ -87,7 +87,7 @@ def check_is_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
         key = "disks_lost" if budget.disks_lost > survived else "disk_loss_probability"
         yield partial_scenario.problem(
             ("check", "budget", key),
-            f"the budget loses the disks of {counted(budget.disks_lost + traded, 'machine')}, and pangu.replicas and "
+            f"the budget loses the disks of {pluralize(budget.disks_lost + traded, 'machine')}, and pangu.replicas and "
             f"pangu.redundancy promise to survive {survived}: lower it, or add redundancy",
         )
 

@@ -72,7 +72,7 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
 def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
     """Return the fraction of all replicas that a fault forces to be re-copied, summed over its occurrences."""
     duration = getattr(fault, "duration", None)
-    if not fault.loses_replicas or (duration is not None and duration.expected() <= scenario.pangu.heartbeat.timeout):
+    if not fault.loses_replicas or (duration is not None and duration.compute_mean() <= scenario.pangu.heartbeat.timeout):
         return 0.0
     if fault.unit == "role" and _CHUNK_SERVER not in (fault.target.role, fault.target.leader, fault.target.follower):
         return 0.0
@@ -88,7 +88,7 @@ def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> flo
 
 def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float:
     """The disk space of these racks, machines or disks."""
-    servers = {name: kind.machine for name, kind in cluster.inventory.named()}
+    servers = {name: kind.machine for name, kind in cluster.inventory.list_servers()}
     if unit == "disk":
         machines = [servers[machine_of(name)] for name in names]
         return sum(machine.capacity_bytes / machine.disk_count for machine in machines)
@@ -106,4 +106,4 @@ def injections(fault: Any, duration_s: float) -> float:
         return duration_s / float(fault.every / SECOND)
     if fault.rate is not None:
         return float(fault.rate) * duration_s
-    return duration_s / max(float(fault.distribution.expected()) / SECOND, 1.0)
+    return duration_s / max(float(fault.distribution.compute_mean()) / SECOND, 1.0)

@@ -51,7 +51,9 @@ def first_leaders_have_machines(partial_scenario: PartialScenario) -> Iterator[P
             yield from problems
             continue
         absent = {*machines_added_later(scenario), *bare_machines(scenario)}
-        eligible = {name for name, kind in cluster.inventory.named() if kind.machine.disk_count and name not in absent}
+        eligible = {
+            name for name, kind in cluster.inventory.list_servers() if kind.machine.disk_count and name not in absent
+        }
         if eligible.isdisjoint(location.select(cluster)):
             yield partial_scenario.problem(
                 path,

@@ -18,9 +18,9 @@ from feitian_sim.faults.triggers import name_problem
 from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel.measures.metric import Metric, kind_of, without_kind
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import format_duration, rounded_size
+from feitian_sim.kernel.units import format_duration, format_rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
 from feitian_sim.pangu.lint.spread import rule_of, wants_racks, widest_group
 from feitian_sim.runtime.lint import KeyPath, LintRule, shortened
@@ -123,7 +123,7 @@ def sampled_machines_exist(partial_scenario: PartialScenario) -> Iterator[Proble
     cluster = partial_scenario.scenario.cluster
     if not partial_scenario.is_valid(("cluster",)) or not cluster.sample_machines:
         return
-    servers = [(name, kind.name) for name, kind in cluster.inventory.named()]
+    servers = [(name, kind.name) for name, kind in cluster.inventory.list_servers()]
     for place, pattern in enumerate(cluster.sample_machines):
         if not any(matches(pattern, *server) for server in servers):
             kinds = [kind.name for kind in cluster.kinds if kind.name]
@@ -226,7 +226,7 @@ def initial_data_fits(partial_scenario: PartialScenario) -> Iterator[Problem]:
         return
     capacity_bytes = partial_scenario.cluster.capacity_bytes
     sizes: list[tuple[KeyPath, int]] = [
-        ((*path, "size"), int(load.buckets * load.objects * load.size.expected()) * pangu.replicas)
+        ((*path, "size"), int(load.buckets * load.objects * load.size.compute_mean()) * pangu.replicas)
         for path, load in partial_scenario.items("load")
         if load.kind == "objects" and load.file is None
     ]
@@ -241,8 +241,8 @@ def initial_data_fits(partial_scenario: PartialScenario) -> Iterator[Problem]:
         if stored_bytes > capacity_bytes:
             yield partial_scenario.problem(
                 path,
-                f"pangu.dataset, the objects of loads and ecs.images need at least {rounded_size(stored_bytes)} with "
-                f"their replicas, and the disks hold {rounded_size(capacity_bytes)}: add disks, or store less",
+                f"pangu.dataset, the objects of loads and ecs.images need at least {format_rounded_size(stored_bytes)} with "
+                f"their replicas, and the disks hold {format_rounded_size(capacity_bytes)}: add disks, or store less",
             )
             return
 
@@ -368,7 +368,7 @@ def drains_can_end(partial_scenario: PartialScenario) -> Iterator[Problem]:
     few_machines = machines * on_machine < width or (machines < pangu.replicas and not pangu.codes_on_write)
     if operations and (few_machines or racks * on_rack < width):
         found, what = (machines, "machine") if few_machines else (racks, "rack")
-        message = f"drains leave {counted(found, what)}, too few for {width} {pieces}: they cannot end"
+        message = f"drains leave {pluralize(found, what)}, too few for {width} {pieces}: they cannot end"
         yield partial_scenario.problem(("operations",), message)
 
 

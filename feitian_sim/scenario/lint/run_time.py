@@ -106,8 +106,8 @@ def _estimate_request_s(load: Any, partial_scenario: PartialScenario) -> float:
         return float(estimate(load, scenario.fuxi, pangu, scenario.cluster.server_count, programs))
     if isinstance(load, WriteLoad) and pangu is not None:
         step_bytes = min(load.write_size or pangu.chunk_size, pangu.chunk_size)
-        return max(1.0, load.file_size.expected() / step_bytes) * _PER_WRITE_S
+        return max(1.0, load.file_size.compute_mean() / step_bytes) * _PER_WRITE_S
     if isinstance(load, ReadLoad) and pangu is not None:
         size = load.read_size or (pangu.dataset.file_size if pangu.dataset else None)
-        return max(1.0, size.expected() / pangu.chunk_size if size else 1.0) * _PER_READ_S
+        return max(1.0, size.compute_mean() / pangu.chunk_size if size else 1.0) * _PER_READ_S
     return _PER_REQUEST_S

@@ -15,7 +15,7 @@ import numpy as np
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.measures.metric import Floats
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.lint.rules import file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
@@ -95,7 +95,9 @@ def _of_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Ite
             yield message_limit(partial_scenario, (*path, "large", "size"), "a large request", load.large.size)
     elif isinstance(load, NuwaLoad) and scenario.coordination is not None and load.ratios.put + load.ratios.create:
         key, max_bytes = (*path, "value_size"), scenario.coordination.value_limit
-        yield SizeLimit(key, "a value", load.value_size, max_bytes, f"nuwa.value_limit is {rounded_size(max_bytes)}")
+        yield SizeLimit(
+            key, "a value", load.value_size, max_bytes, f"nuwa.value_limit is {format_rounded_size(max_bytes)}"
+        )
         yield message_limit(partial_scenario, key, "a value", load.value_size, _NUWA_HEADER_BYTES)
     elif scenario.pangu is not None:
         yield from _of_file_load(partial_scenario, path, load)
@@ -104,7 +106,7 @@ def _of_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Ite
 def _of_file_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     if isinstance(load, WriteLoad | MixLoad) and load.file_size is not None:
         capacity_bytes = partial_scenario.scenario.cluster.capacity_bytes
-        reason = f"all disks of the cluster hold {rounded_size(capacity_bytes)}"
+        reason = f"all disks of the cluster hold {format_rounded_size(capacity_bytes)}"
         if capacity_bytes and (isinstance(load, WriteLoad) or load.ratios.write):
             yield SizeLimit((*path, "file_size"), "a file", load.file_size, capacity_bytes, reason)
     if isinstance(load, AppendLoad | MixLoad) and load.record_size is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
@@ -54,5 +54,5 @@ def first_machines_hold_replicas(partial_scenario: PartialScenario) -> Iterator[
     apart = wants_racks(partial_scenario) and rule_of(partial_scenario, pangu, Replication(pangu.replicas)) is None
     if machines < (needed := pangu.min_replicas) or (apart and racks < needed):
         found, what = (machines, "machine") if machines < needed else (racks, "rack")
-        message = f"until some are added the cluster has {counted(found, what)} for {counted(needed, 'replica')}"
+        message = f"until some are added the cluster has {pluralize(found, what)} for {pluralize(needed, 'replica')}"
         yield partial_scenario.problem(("operations",), f"{message}: nothing can be written")

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import rack_of
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.quorums import custom_logs
@@ -44,7 +44,7 @@ def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Proble
                 remedy = "run 3 or 5 servers, with enough machines with disks in each of three zones"
             yield partial_scenario.problem(
                 ("cluster", "zones"),
-                f"{role} has {count} of its {counted(size, 'server')} in zone {names[zone]}, and stops without "
+                f"{role} has {count} of its {pluralize(size, 'server')} in zone {names[zone]}, and stops without "
                 f"a majority if that "
                 f"zone is lost: {remedy}",
             )

@@ -22,7 +22,7 @@ from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
-from feitian_sim.kernel import SECOND, FactTables, ScenarioError, Simulation, no_collection
+from feitian_sim.kernel import SECOND, FactTables, ScenarioError, Simulation, disable_gc
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
@@ -167,7 +167,7 @@ class BatchedRuns:
         #: For the targets of faults: what returns the machine of the observed run's leading master, by its role.
         self.leaders: dict[str, Callable[[], str]] = {}
         sim = Simulation(scenario.seed, run) if datacenter is None else datacenter.sim
-        with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
+        with disable_gc(), blaming(tuple(part.own for part in loaded.policies)):
             #: The hardware on which the dataset was placed.
             self.datacenter = datacenter or DataCenter(sim, scenario.cluster)
             self.planned = operations.prepare(
@@ -329,7 +329,7 @@ class BatchedRuns:
         ``has_operations``, the scenario's operations do not occur.
         """
         self._plugin_state.reset()
-        with no_collection():
+        with disable_gc():
             sim = Simulation(self._loaded.scenario.seed, run)
             facts = facts_folder and FactTables(sim.facts, only=("faults.", "pangu."))
             sim.plugins.replacements = create_replacements(self._loaded.scenario, self._loaded.policies)
@@ -383,7 +383,7 @@ class BatchedRuns:
         """
         self._plugin_state.reset()
         scenario = self._loaded.scenario
-        with no_collection():
+        with disable_gc():
             sim = Simulation(scenario.seed, self.datacenter.sim.run_number)
             sim.plugins.replacements = create_replacements(scenario, self._loaded.policies)
             with sim.activate(), blaming(tuple(part.own for part in self._loaded.policies)):
@@ -415,7 +415,7 @@ class BatchedRuns:
         loaded = self._loaded
         scenario = loaded.scenario
         start_ns = loss.at or 0
-        with no_collection():
+        with disable_gc():
             sim = Simulation(scenario.seed, self.datacenter.sim.run_number)
             sim.plugins.replacements = create_replacements(scenario, loaded.policies)
             with sim.activate(), blaming(tuple(part.own for part in loaded.policies)):

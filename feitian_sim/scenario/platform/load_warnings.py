@@ -13,9 +13,9 @@ from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.measures.columns import peek
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
-from feitian_sim.kernel.measures.request_bins import binned_kinds, request_count, weights, with_bins
-from feitian_sim.kernel.measures.request_latency import dropped_arrivals, has_requests, loads_of
-from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.kernel.measures.request_bins import list_binned_kinds, request_count, weights, with_bins
+from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, has_requests, loads_of
+from feitian_sim.kernel.number_format import format_seconds, pluralize
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
@@ -45,9 +45,9 @@ def load_warnings(
             "chunk servers had no room for a chunk within pangu.full_at.writes, so writes waited or failed; raise "
             "cluster.machine.disk.capacity, add machines, or write less",
         )
-    dropped = dropped_arrivals(tables)
+    dropped = collect_dropped_arrivals(tables)
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
-    kinds, tables = [*kinds, *binned_kinds(facts.kinds())], with_bins(tables)
+    kinds, tables = [*kinds, *list_binned_kinds(facts.kinds())], with_bins(tables)
     disruptive = [kind.name for kind in load_kinds if kind.disruptive]
     for load, name in zip(loads, load_names(loads), strict=True):
         start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
@@ -166,7 +166,7 @@ def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
         if measure_progress_bytes_per_s(tables, name) is not None:
             return ""
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
-    if request_count(dropped := rows(dropped_arrivals(tables), load=name)):
+    if request_count(dropped := rows(collect_dropped_arrivals(tables), load=name)):
         return f"its arrivals were dropped{_commonest(_tally(dropped['reason'], weights(dropped)))}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None
@@ -186,4 +186,4 @@ def _commonest(errors: Counter[str]) -> str:
         counts[pattern] += count
         examples.setdefault(pattern, error)
     pattern, count = counts.most_common(1)[0]
-    return f"; the commonest error ({counted(count, 'time')}): {examples[pattern]}" if pattern else ""
+    return f"; the commonest error ({pluralize(count, 'time')}): {examples[pattern]}" if pattern else ""

@@ -8,7 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel import FactTables
 from feitian_sim.kernel.measures.metric import Tables, rows
-from feitian_sim.kernel.measures.request_bins import binned_kinds, with_bins
+from feitian_sim.kernel.measures.request_bins import list_binned_kinds, with_bins
 from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.pangu.facts.core import Progress
@@ -42,7 +42,7 @@ def find_requests(
     """Like :func:`requests_of`, for all kinds of facts that name the load."""
     request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
     kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == load).any()]
-    return requests_of(tables, load, kinds or binned_kinds(facts.kinds()), subsystems, cuts_s)
+    return requests_of(tables, load, kinds or list_binned_kinds(facts.kinds()), subsystems, cuts_s)
 
 
 def measure_progress_bytes_per_s(tables: Tables, load: str) -> float | None:

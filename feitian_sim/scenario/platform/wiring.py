@@ -38,8 +38,8 @@ from feitian_sim.kernel import (
     LoadClosed,
     ScenarioError,
     Simulation,
-    less_collection,
-    no_collection,
+    disable_gc,
+    reduce_gc,
 )
 from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.kernel.facts import FactBus
@@ -517,7 +517,7 @@ class Platform:
         self.dissolve()
         gc.collect()
         self._arguments = arguments
-        with blaming(tuple(part.own for part in loaded.policies)), no_collection():
+        with blaming(tuple(part.own for part in loaded.policies)), disable_gc():
             self._build(loaded, arguments.observers, refinements)
         return self._attempt(keep_violated, prepare)
 
@@ -526,7 +526,7 @@ class Platform:
             prepare()
         violation = None
         try:
-            with blaming(tuple(part.own for part in self._loaded.policies)), less_collection():
+            with blaming(tuple(part.own for part in self._loaded.policies)), reduce_gc():
                 # Keep the garbage collector from rescanning the platform while it runs.
                 gc.freeze()
                 self.simulate()
@@ -736,7 +736,7 @@ def build(
     scenario = loaded.scenario
     check_memory(scenario)
     # The user's placement policy runs already when the dataset is placed.
-    with blaming(tuple(part.own for part in loaded.policies)), no_collection():
+    with blaming(tuple(part.own for part in loaded.policies)), disable_gc():
         platform = Platform(loaded, run, event_hash=event_hash, recorder=recorder, causes=causes, subscribe=subscribe)
     if may_start_servers(scenario):
         _check_plugin_targets(loaded, platform)

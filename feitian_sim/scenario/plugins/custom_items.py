@@ -69,7 +69,7 @@ def requests_are_generators(partial_scenario: PartialScenario) -> Iterator[Probl
 def spares_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that the spares of controllers are machines of the cluster."""
     if partial_scenario.is_valid(("cluster",)) and (spares := list_spares(partial_scenario.scenario)):
-        names = [name for name, _ in partial_scenario.scenario.cluster.inventory.named()]
+        names = [name for name, _ in partial_scenario.scenario.cluster.inventory.list_servers()]
         for spare in spares:
             if spare not in names:
                 message = f"spares: there is no machine {spare!r}{suggestion(spare, names)}"

@@ -90,7 +90,7 @@ def with_bound_policies(value: Any, parts: Sequence[OwnPart], path: KeyPath = ()
         else:
             value = bound if isinstance(value, dict) else type(value)(bound.values())
     if isinstance(value, WithOwnPolicy) and value.policy is not None:
-        return value.bound_to(next(part.create for part in parts if part.key == dotted((*path, "policy"))))
+        return value.bind(next(part.create for part in parts if part.key == dotted((*path, "policy"))))
     return value
 
 

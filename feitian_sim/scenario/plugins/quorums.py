@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from feitian_sim.faults.cluster_names import rack_of
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums
 from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
@@ -47,7 +47,7 @@ def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, Custo
             memberships.append(tuple(number for number in memberships[-1] if machines[number] != command.leaving))
         if (size := max(map(len, memberships))) > MAX_MEMBERS:
             message = (
-                f"{role} has {counted(size, 'server')}, and a quorum system of your own may have at most {MAX_MEMBERS}"
+                f"{role} has {pluralize(size, 'server')}, and a quorum system of your own may have at most {MAX_MEMBERS}"
             )
             raise ScenarioProblems([Problem(part.position, message, part.key)])
         zone_of = dict(zip(scenario.cluster.rack_names, scenario.cluster.rack_zones, strict=True))

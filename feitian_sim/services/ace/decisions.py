@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: More scaling steps of one application than this are summarized.
@@ -25,12 +25,12 @@ def _describe_scaling(tables: Tables, application: str) -> Iterator[Action]:
     steps = list(iterate_facts(tables, "ace.scaled", application=application))
     if len(steps) <= _MAX_STEPS:
         for step in steps:
-            text = f"scales {application} from {step.before:,} to {counted(step.after, 'instance')}"
+            text = f"scales {application} from {step.before:,} to {pluralize(step.after, 'instance')}"
             yield Action(text, step.time_s, step.time_s)
         return
     peak = max(steps[0].before, *(step.after for step in steps))
     text = (
-        f"scales {application} from {steps[0].before:,} to {counted(steps[-1].after, 'instance')} "
+        f"scales {application} from {steps[0].before:,} to {pluralize(steps[-1].after, 'instance')} "
         f"in {len(steps):,} steps, with a peak of {peak:,}"
     )
     yield Action(text, steps[0].time_s, steps[-1].time_s)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: By the reason of a placement.
@@ -23,5 +23,5 @@ def describe_decisions(tables: Tables) -> Iterator[Action]:
         placements = list(iterate_facts(tables, "ecs.instance_placed", reason=reason))
         if placements:
             moves = {fact.instance: f"{fact.instance} to {fact.host}" for fact in placements}
-            text = f"{action.format(instances=counted(len(moves), 'VM'))}: {format_list(moves.values())}"
+            text = f"{action.format(instances=pluralize(len(moves), 'VM'))}: {format_list(moves.values())}"
             yield Action(text, placements[0].time_s, placements[-1].time_s)

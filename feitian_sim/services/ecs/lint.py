@@ -9,7 +9,7 @@ from typing import Protocol, runtime_checkable
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.lint.rules import warn_of_uncoded_blocks
 from feitian_sim.pangu.lint.spread import zonal_disks_fit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
@@ -50,7 +50,7 @@ def hosts_are_machines(scenario: LintContext) -> Iterator[Problem]:
         cores, memory_bytes = max((has[0], has[1]) for _, has in offered)
         message = (
             f"{f'only {fit} of the machines can offer' if fit else 'no machine offers'} a host {wanted.cpu:g} cores and "
-            f"{rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and {rounded_size(memory_bytes)}"
+            f"{format_rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and {format_rounded_size(memory_bytes)}"
         )
         yield scenario.problem((*_HOSTS, "resources" if fit == 0 else "count"), message)
 
@@ -63,8 +63,8 @@ def images_fit_on_disks(scenario: LintContext) -> Iterator[Problem]:
     for name, image in ecs.images.items():
         if image.size > ecs.system_disk:
             message = (
-                f"the image {name} has {rounded_size(image.size)}, and the disks from which instances boot "
-                f"{rounded_size(ecs.system_disk)}: make ecs.system_disk as large"
+                f"the image {name} has {format_rounded_size(image.size)}, and the disks from which instances boot "
+                f"{format_rounded_size(ecs.system_disk)}: make ecs.system_disk as large"
             )
             yield scenario.problem(("ecs", "images", name, "size"), message)
 
@@ -115,8 +115,8 @@ def instances_have_quota_and_room(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem(
                 path,
                 f"not all instances can start: with those before them they need {cores.total()} vCPUs and "
-                f"{rounded_size(memory_bytes)}, and ecs.hosts have {hosts * host_cores} and "
-                f"{rounded_size(hosts * host_bytes)}",
+                f"{format_rounded_size(memory_bytes)}, and ecs.hosts have {hosts * host_cores} and "
+                f"{format_rounded_size(hosts * host_bytes)}",
             )
     for path, load in scenario.items("load"):
         for name in load.flavours if isinstance(load, InstancesLoad) else ():
@@ -162,8 +162,8 @@ def _misfit(scenario: LintContext, name: str) -> str:
     if flavour.cores <= cores and flavour.memory <= memory_bytes:
         return ""
     return (
-        f"no host can fit {name}, with {flavour.cores} vCPUs and {rounded_size(flavour.memory)}: a host "
-        f"has {cores} and {rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
+        f"no host can fit {name}, with {flavour.cores} vCPUs and {format_rounded_size(flavour.memory)}: a host "
+        f"has {cores} and {format_rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
         "machine)"
     )
 

@@ -12,10 +12,10 @@ from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.measures.columns import select
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import Interval, lengths, merged
+from feitian_sim.kernel.measures.intervals import Interval, lengths, merge_intervals
 from feitian_sim.kernel.measures.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, request_latencies
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.health import diagnose_loss
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.measured_run import MeasuredRun
@@ -87,14 +87,14 @@ def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str
             continue
         advance(event["time_s"])
         if kind == _DELETED:
-            return merged(found)
+            return merge_intervals(found)
         if kind == _STOPPED:
             boot = event["boot"] + 1
         since_s, is_down = event["time_s"], kind == _DOWN and event["reason"] != "stopped"
         host = event.get("host", "") if kind == _RUNNING else event["target"] if kind == _MIGRATED else ""
         boot = event.get("boot", boot) if kind == _RUNNING else boot
     advance(math.inf)
-    return merged(found)
+    return merge_intervals(found)
 
 
 def outages(tables: Tables) -> tuple[Floats, Floats]:
@@ -120,7 +120,11 @@ def _disk_stalls(tables: Tables) -> Measured:
     for stall in _facts(tables, "ecs.disk_stalled"):
         end_s = stall["time_s"] if stall["has_ended"] else math.inf
         waits.setdefault(stall["instance"], []).append((stall["start_s"], end_s))
-    return lengths([stall for intervals in waits.values() for stall in merged(intervals)], tables) if waits else None
+    return (
+        lengths([stall for intervals in waits.values() for stall in merge_intervals(intervals)], tables)
+        if waits
+        else None
+    )
 
 
 def _timeouts(tables: Tables) -> Measured:
@@ -401,4 +405,4 @@ def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield lost writes, and the instances that end the run in an outage; a check requires them to run by EC6."""
     yield from diagnose_loss(run, "ecs.flushed_lost_count", "ECS", "flushed block")
     if count := int(np.isinf(outages(run.tables)[1]).sum()):
-        yield create_degraded("instances-down", f"the run ended with {counted(count, 'ECS instance')} down")
+        yield create_degraded("instances-down", f"the run ended with {pluralize(count, 'ECS instance')} down")

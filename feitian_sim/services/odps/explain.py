@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.sql.skew import instance_shares
@@ -31,9 +31,9 @@ def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...],
                 stage.name,
                 ", ".join(_source(stage_input, stage) for stage_input in stage.inputs) or "nothing",
                 str(cost.instances),
-                rounded_size(cost.read_bytes),
+                format_rounded_size(cost.read_bytes),
                 f"{stage.rows_estimate:.0f}",
-                rounded_size(int(stage.bytes_estimate)),
+                format_rounded_size(int(stage.bytes_estimate)),
                 f"{cost.compute_ns / SECOND:.1f}",
                 f"{cost.max_compute_ns / SECOND:.1f}",
                 "; ".join(_decisions(stage)),

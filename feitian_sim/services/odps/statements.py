@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.runtime.retry_contract import Execution, RequestTable
 from feitian_sim.services.common.answer_log import RecordedAnswers
@@ -226,5 +226,5 @@ def _described(stored: StoredTable) -> tuple[tuple[str, ...], ...]:
     return (
         *((name, kind, "") for name, kind in table.columns),
         *((name, kind, "partition column") for name, kind in table.partitioned_by),
-        ("", "", f"{rows} rows, {rounded_size(stored.size_bytes)}{lifecycle}"),
+        ("", "", f"{rows} rows, {format_rounded_size(stored.size_bytes)}{lifecycle}"),
     )

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint.rules import file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule
@@ -39,13 +39,13 @@ def objects_are_possible(scenario: LintContext) -> Iterator[Problem]:
             except OssError as error:
                 yield scenario.problem((*path, "name"), f"the buckets of the load are named after it; {error.text}")
         if isinstance(load, ObjectsLoad) and load.file is None:
-            whole_bytes = int(load.buckets * load.objects * load.size.expected())
+            whole_bytes = int(load.buckets * load.objects * load.size.compute_mean())
             needed, there = whole_bytes * pangu.replicas, cluster.capacity_bytes
             if needed > there:
                 yield scenario.problem(
                     (*path, "size"),
-                    f"the load's objects are larger than the cluster: {rounded_size(whole_bytes)} in {pangu.replicas} "
-                    f"replicas need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
+                    f"the load's objects are larger than the cluster: {format_rounded_size(whole_bytes)} in {pangu.replicas} "
+                    f"replicas need {format_rounded_size(needed)}, the disks hold {format_rounded_size(there)}",
                 )
             elif (oss := scenario.config(OssConfig)) is not None and scenario.is_valid(("oss",)):
                 parts = max(load.buckets * load.objects, whole_bytes // oss.client.part)
@@ -100,7 +100,7 @@ def upload_limits(
     if part_bytes > message.max_bytes:
         yield message
     elif size is not None:
-        reason = f"an upload has up to {MAX_PARTS:,} parts, and oss.client.part is {rounded_size(part_bytes)}"
+        reason = f"an upload has up to {MAX_PARTS:,} parts, and oss.client.part is {format_rounded_size(part_bytes)}"
         yield SizeLimit(path, what, size, MAX_PARTS * part_bytes, reason)
 
 

@@ -7,9 +7,9 @@ from itertools import zip_longest
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint.rules import has_size_limits, log_record_limit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule
@@ -29,28 +29,30 @@ def records_have_files(scenario: LintContext) -> Iterator[Problem]:
     if ots is None or pangu is None or not scenario.is_valid(("ots",), ("pangu", "dataset")):
         return
     dataset, block_bytes = pangu.dataset, ots.storage.block
-    file_bytes = max(block_bytes, int(dataset.file_size.expected())) if dataset is not None else block_bytes
+    file_bytes = max(block_bytes, int(dataset.file_size.compute_mean())) if dataset is not None else block_bytes
     needed = 0
     for table in ots.tables:
         row_bytes = record_bytes(table_prefix(table.name), table.fields, table.field_size)
         partitions = table.partitions or 1
         rows = -(-table.records // partitions)
         if rows and dataset is not None and row_bytes > file_bytes:
-            message = f"a record of table {table.name} has {rounded_size(row_bytes)}: make the files at least that large"
+            message = (
+                f"a record of table {table.name} has {format_rounded_size(row_bytes)}: make the files at least that large"
+            )
             yield scenario.problem(("pangu", "dataset", "file_size"), message)
             return
         size_bytes = max(file_bytes, row_bytes)
         needed += partitions * -(-rows // rows_in_file(size_bytes, block_bytes, row_bytes)) * size_bytes
     if needed and dataset is None:
         message = (
-            f"the records of tables are in files of pangu.dataset: add it, with {rounded_size(needed)} at least "
-            f"and a file_size of {rounded_size(block_bytes)} or more; each partition needs a file of its own"
+            f"the records of tables are in files of pangu.dataset: add it, with {format_rounded_size(needed)} at least "
+            f"and a file_size of {format_rounded_size(block_bytes)} or more; each partition needs a file of its own"
         )
         yield scenario.problem(("ots", "tables"), message)
     elif dataset is not None and needed > dataset.bytes:
         message = (
-            f"the records of ots.tables need {rounded_size(needed)}, since no two partitions share a file, and there are "
-            f"{rounded_size(dataset.bytes)}: raise it, or lower pangu.dataset.file_size"
+            f"the records of ots.tables need {format_rounded_size(needed)}, since no two partitions share a file, and there are "
+            f"{format_rounded_size(dataset.bytes)}: raise it, or lower pangu.dataset.file_size"
         )
         yield scenario.problem(("pangu", "dataset", "bytes"), message)
 
@@ -79,10 +81,10 @@ def workers_have_room(scenario: LintContext) -> Iterator[Problem]:
     if room < ots.workers:
         yield scenario.problem(
             ("ots", "workers"),
-            f"the machines have room for {counted(room, 'worker')} with ots.resources, not for {ots.workers}",
+            f"the machines have room for {pluralize(room, 'worker')} with ots.resources, not for {ots.workers}",
         )
     elif room - min(displaced) < ots.workers:
-        message = f"beside the service's master the machines have room for {counted(room - min(displaced), 'worker')}"
+        message = f"beside the service's master the machines have room for {pluralize(room - min(displaced), 'worker')}"
         yield scenario.problem(("ots", "workers"), f"{message}, not for {ots.workers}: lower ots.resources")
 
 
@@ -117,7 +119,7 @@ def _of_table_load(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[
         key, cell_bytes, row_bytes = (*path, "row_size"), load.row_size, load.row_size
     else:
         return
-    row = f"a row of {rounded_size(row_bytes)}"
+    row = f"a row of {format_rounded_size(row_bytes)}"
     yield SizeLimit(key, "a column", cell_bytes, MAX_CELL_BYTES, "that is the limit of a column in OTS")
     yield SizeLimit(key, row, row_bytes, MAX_BYTES_WRITTEN, "that is the limit of a write in OTS")
     yield log_record_limit(scenario, key, row, row_bytes)

@@ -98,7 +98,7 @@ class BackupStore:
 
     def restore(self, member: Member) -> Steps:
         """Restore a new database from another's backups. Raises :class:`RdsError` for an invalid restore time."""
-        with member.sim.unfinished.during(member.sim.now, Restored.kind, "restore"):
+        with member.sim.unfinished.track(member.sim.now, Restored.kind, "restore"):
             yield from self._restore(member)
 
     def _restore(self, member: Member) -> Steps:
@@ -243,7 +243,7 @@ class _BackupWork:
 
     def _back_up(self) -> Generator[Any, Any, FullBackup]:
         """Copy all pages, then write the object that marks the backup as complete."""
-        with self._sim.unfinished.during(self._sim.now, BackedUp.kind, "backup"):
+        with self._sim.unfinished.track(self._sim.now, BackedUp.kind, "backup"):
             return (yield from self._copy_pages())
 
     def _copy_pages(self) -> Generator[Any, Any, FullBackup]:

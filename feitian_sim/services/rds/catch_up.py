@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, CatchUp, describe_catch_ups, iterate_facts
 from feitian_sim.services.rds.facts import CatchUpStarted, CaughtUp
 
@@ -39,7 +39,7 @@ def describe_decisions(tables: Tables) -> Iterator[str | Action]:
     """Yield the catch-ups and rollbacks of the followers of all databases."""
     yield from _describe_catch_ups(tables)
     for fact in iterate_facts(tables, "rds.rewound"):
-        yield Action(f"rolls back {counted(fact.records, 'log record')} on {fact.member}", fact.time_s, fact.time_s)
+        yield Action(f"rolls back {pluralize(fact.records, 'log record')} on {fact.member}", fact.time_s, fact.time_s)
 
 
 def _describe_catch_ups(tables: Tables) -> Iterator[str]:
@@ -52,7 +52,7 @@ def _describe_catch_ups(tables: Tables) -> Iterator[str]:
             start_s=fact.start_s,
             end_s=fact.time_s,
             method="by copy" if pages else "by log",
-            amount=counted(pages, "page") if pages else counted(fact.records, "record"),
+            amount=pluralize(pages, "page") if pages else pluralize(fact.records, "record"),
         )
         finished.append(catch_up)
     return describe_catch_ups(finished, tables.lookup("rds.catch_up_started", "member", "time_s"))

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint.rules import has_size_limits
 from feitian_sim.runtime.lint import LintContext, LintRule, suggestion
@@ -36,7 +36,7 @@ def databases_are_possible(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*path, "flavour"), message)
         elif database.flavour_in(ecs.flavours) is None:
             message = (
-                f"no flavour has {database.cores} cores and {rounded_size(database.memory)} of memory: add one to "
+                f"no flavour has {database.cores} cores and {format_rounded_size(database.memory)} of memory: add one to "
                 "ecs.flavours, or request less"
             )
             yield scenario.problem((*path, "cores" if (*path, "cores") in scenario.source.values else "memory"), message)
@@ -45,15 +45,17 @@ def databases_are_possible(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*path, "replicas"), message)
         size_bytes = initial_bytes(database, origin_of(database, rds.databases))
         if database.disk is not None and database.disk < size_bytes:
-            message = f"the dataset and the redo log need {rounded_size(size_bytes)}: make disk larger, or leave it out"
+            message = (
+                f"the dataset and the redo log need {format_rounded_size(size_bytes)}: make disk larger, or leave it out"
+            )
             yield scenario.problem((*path, "disk"), message)
         if pangu is not None and database.dataset is not None and not database.local_disk:
             stored_bytes += size_bytes * len(database.members) * pangu.replicas
             if stored_bytes > scenario.cluster.capacity_bytes:
                 message = (
-                    f"the datasets of all members in {counted(pangu.replicas, 'replica')} need "
-                    f"{rounded_size(stored_bytes)}, the "
-                    f"disks hold {rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
+                    f"the datasets of all members in {pluralize(pangu.replicas, 'replica')} need "
+                    f"{format_rounded_size(stored_bytes)}, the "
+                    f"disks hold {format_rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
                 )
                 yield scenario.problem((*path, "dataset"), message)
         if database.restore is not None and database.restore.at >= scenario.duration:
@@ -130,7 +132,7 @@ def _size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
     for number, database in enumerate(rds.databases):
         if isinstance(database.dataset, RecordsDataset):
             path, size = ("rds", "databases", number, "dataset", "record"), database.dataset.record
-            reason = f"a transaction may fill a quarter of storage.log, {rounded_size(database.storage.log)}"
+            reason = f"a transaction may fill a quarter of storage.log, {format_rounded_size(database.storage.log)}"
             yield SizeLimit(path, "a record", size, database.storage.log // 4, reason)
 
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import Interval, merged
+from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
 from feitian_sim.kernel.measures.metric import Floats, Tables, rows
 from feitian_sim.runtime.decisions import iterate_facts
 from feitian_sim.services.ecs.metrics import unreachable_hosts
@@ -49,7 +49,7 @@ def _list_interruptions(tables: Tables, *, member: str, boot: int, host: str) ->
     """Return the intervals in which one boot of a member was paused, or its host was unreachable."""
     changes = rows(tables.columns("ecs.guest_paused"), process=name_process(member), boot=boot)
     pauses = _pair_changes(changes.get("time_s", np.zeros(0)))
-    return merged([*pauses, *unreachable_hosts(tables).get(host, ())])
+    return merge_intervals([*pauses, *unreachable_hosts(tables).get(host, ())])
 
 
 def _pair_changes(changes_s: Floats) -> list[Interval]:
@@ -132,7 +132,7 @@ def list_outages(tables: Tables) -> list[Interval]:
     by_database: dict[str, list[Interval]] = {}
     for term in _list_terms(tables):
         by_database.setdefault(term.database, []).extend(_list_missing_primary(term) + _list_standby_waits(tables, term))
-    return [outage for outages in by_database.values() for outage in merged(outages)]
+    return [outage for outages in by_database.values() for outage in merge_intervals(outages)]
 
 
 def list_periods(tables: Tables) -> Iterator[Period]:

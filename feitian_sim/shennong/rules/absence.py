@@ -7,7 +7,7 @@ from typing import Literal
 import numpy as np
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, pad_rows
 
 
 class AbsenceRule(Rule):
@@ -35,7 +35,7 @@ class _Silence:
         self._known_ns: Ints = np.zeros(0, dtype=np.int64)
 
     def scores(self, seen: Seen) -> Floats:
-        self._known_ns = grown(self._known_ns, len(seen.subjects), seen.now_ns)
+        self._known_ns = pad_rows(self._known_ns, len(seen.subjects), seen.now_ns)
         was_received = seen.last_seen_ns > 0
         silence_s = (seen.now_ns - np.where(was_received, seen.last_seen_ns, self._known_ns)) / SECOND
         return np.where(was_received | (silence_s > self._limit_s), silence_s, np.nan)

@@ -18,7 +18,7 @@ from feitian_sim.kernel import SECOND, Duration, written
 from feitian_sim.kernel.portable_math import log, normal_quantiles, normal_tail_logs, power
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
-from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, pad_rows
 
 
 class AccrualRule(Rule):
@@ -95,7 +95,7 @@ class _Suspicion:
         self._last_seen_ns: Ints = np.zeros(0, dtype=np.int64)
 
     def scores(self, seen: Seen) -> Floats:
-        before_ns = grown(self._last_seen_ns, len(seen.subjects), 0)
+        before_ns = pad_rows(self._last_seen_ns, len(seen.subjects), 0)
         self._last_seen_ns = seen.last_seen_ns.copy()
         is_new = (before_ns > 0) & (seen.last_seen_ns > before_ns)
         self._accrual.add(np.where(is_new, seen.last_seen_ns - before_ns, np.nan))

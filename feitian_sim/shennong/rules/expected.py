@@ -79,37 +79,37 @@ class _Regression:
         rows, codes = rows[is_known], codes[is_known]
         if len(rows):
             # Residuals are shares of a value, as the score is.
-            beyond = _residuals(logs(values[rows]), load[rows], codes, self._rule.degree)
+            beyond = _fit_residuals(logs(values[rows]), load[rows], codes, self._rule.degree)
             scores[rows] = exps(beyond)
         return scores
 
 
-def _residuals(values: Floats, load: Floats, codes: Ints, degree: int) -> Floats:
+def _fit_residuals(values: Floats, load: Floats, codes: Ints, degree: int) -> Floats:
     """Fit a polynomial of ``load`` to the values of each peer group (``codes``); return the residuals."""
     terms, largest = degree + 1, np.zeros(int(codes.max()) + 1)
     np.maximum.at(largest, codes, np.abs(load))
     scaled = load / np.where(largest > 0, largest, 1.0)[codes]
     powers = np.array([scaled**0] + [scaled] * (2 * degree))
     np.multiply.accumulate(powers, out=powers)
-    fitted = _thinned(codes)
+    fitted = _subsample(codes)
     few, few_powers, few_values = codes[fitted], powers[:, fitted], values[fitted]
     factors, weights = np.zeros((terms, len(largest))), np.ones(len(fitted))
     for _ in range(_ROUNDS):
         sums = np.array([np.bincount(few, weights * power) for power in few_powers])
         sides = np.array([np.bincount(few, weights * power * few_values) for power in few_powers[:terms]])
-        factors = _solved(np.array([sums[row : row + terms] for row in range(terms)]), sides)
-        weights = 1.0 / np.maximum(np.abs(few_values - _polynomial(factors, few_powers, few)), _MIN_RESIDUAL)
-    return values - _polynomial(factors, powers, codes)
+        factors = _solve(np.array([sums[row : row + terms] for row in range(terms)]), sides)
+        weights = 1.0 / np.maximum(np.abs(few_values - _evaluate_polynomial(factors, few_powers, few)), _MIN_RESIDUAL)
+    return values - _evaluate_polynomial(factors, powers, codes)
 
 
-def _polynomial(factors: Floats, powers: Floats, codes: Ints) -> Floats:
+def _evaluate_polynomial(factors: Floats, powers: Floats, codes: Ints) -> Floats:
     found: Floats = factors[0][codes]
     for factor, power in zip(factors[1:], powers[1:], strict=False):
         found = found + factor[codes] * power
     return found
 
 
-def _thinned(codes: Ints) -> Ints:
+def _subsample(codes: Ints) -> Ints:
     """Return the indexes of an evenly spaced subsample of each peer group, large enough for a stable fit."""
     order, sizes = np.argsort(codes, kind="stable"), np.bincount(codes)
     rank = np.arange(len(codes)) - (np.cumsum(sizes) - sizes)[codes[order]]
@@ -117,7 +117,7 @@ def _thinned(codes: Ints) -> Ints:
     return chosen
 
 
-def _solved(matrix: Floats, sides: Floats) -> Floats:
+def _solve(matrix: Floats, sides: Floats) -> Floats:
     """Solve each peer group's normal equations (last axis) by hand, as numpy's solvers are not reproducible."""
     size = len(matrix)
     # A group without members has zeros alone.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.shennong.rules.rule import Floats, grown
+from feitian_sim.shennong.rules.rule import Floats, pad_rows
 
 
 class MovingMoments:
@@ -23,7 +23,7 @@ class MovingMoments:
     def grow(self, subjects: int) -> None:
         """Extend the arrays to one row for each of ``subjects`` monitored entities."""
         self.count, self.mean, self._variance = (
-            grown(column, subjects, 0.0) for column in (self.count, self.mean, self._variance)
+            pad_rows(column, subjects, 0.0) for column in (self.count, self.mean, self._variance)
         )
 
     @property

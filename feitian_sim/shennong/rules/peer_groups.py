@@ -24,11 +24,11 @@ class PeerGroups:
         if subjects is not self._subjects:
             self._subjects = subjects
             kinds = subjects.kinds or ("",) * len(subjects)
-            _, self._codes = numbered(zip(subjects.roles, kinds, strict=True))
+            _, self._codes = number_keys(zip(subjects.roles, kinds, strict=True))
         return self._codes
 
 
-def numbered(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
+def number_keys(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
     """Return the distinct keys in order of first appearance, and each input key's index in that list."""
     found: dict[Key, int] = {}
     codes = np.array([found.setdefault(key, len(found)) for key in keys], dtype=np.int64)

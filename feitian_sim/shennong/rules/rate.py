@@ -9,7 +9,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration
 from feitian_sim.kernel.settings.marks import Recovery
-from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown, unit_of
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, pad_rows, unit_of
 from feitian_sim.shennong.rules.windows import SlidingWindow
 
 _PER_SECOND = {"B": "B/s", "": "per_s", "ratio": "per_s"}
@@ -62,7 +62,7 @@ class _Changes:
 
     def scores(self, seen: Seen) -> Floats:
         count, (values,) = len(seen.subjects), seen.values
-        before, before_ns = grown(self._values, count, np.nan), grown(self._last_seen_ns, count, 0)
+        before, before_ns = pad_rows(self._values, count, np.nan), pad_rows(self._last_seen_ns, count, 0)
         is_new = ~np.isnan(values) & (seen.last_seen_ns > before_ns)
         self._values = np.where(is_new, values, before)
         self._last_seen_ns = np.where(is_new, seen.last_seen_ns, before_ns)

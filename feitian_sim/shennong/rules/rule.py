@@ -198,7 +198,7 @@ class Rule(RuleOptions):
         return limit, limit if self.clear is None else quantity(self.clear, self.unit, "clear")
 
     @model_validator(mode="after")
-    def _limits_fit(self) -> Rule:
+    def _check_limits(self) -> Rule:
         if (self.above is None) == (self.below is None):
             raise ValueError("give either above or below: the limit of the score beyond which the condition holds")
         limit, clear = self.limits()
@@ -222,7 +222,7 @@ def quantity(given: float | str, unit: str, key: str) -> float:
     return sign * parse_value(text, unit, key)
 
 
-def grown(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
+def pad_rows(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
     """Extend an array with one row per monitored entity to ``count`` rows, padding with ``fill``."""
     if len(column) == count:
         return column

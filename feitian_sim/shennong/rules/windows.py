@@ -12,7 +12,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration
 from feitian_sim.kernel.settings.marks import Recovery
-from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen, grown
+from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen, pad_rows
 
 
 def _add(older: Floats, newer: Floats) -> Floats:
@@ -83,7 +83,7 @@ class SlidingWindow:
 
     def _combine(self, older: Floats, newer: Floats) -> Floats:
         count = max(len(older), len(newer))
-        return self._combiner(grown(older, count, np.nan), grown(newer, count, np.nan))
+        return self._combiner(pad_rows(older, count, np.nan), pad_rows(newer, count, np.nan))
 
 
 class WindowedRule(Rule):

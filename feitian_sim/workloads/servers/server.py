@@ -10,7 +10,7 @@ from simpy import Event
 from feitian_sim.hardware import Disk
 from feitian_sim.hardware.disk.disk import DiskRejected
 from feitian_sim.kernel.errors import PluginError
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.plugin_errors import require_yield
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.facts import LeadershipAssigned, ProcessChanged
@@ -45,7 +45,7 @@ class Server(Client):
             journal = disk.journal(name)
             journal.truncate()
             if lost_count := journal.take_dropped_count():
-                self.__sim.trace(ProcessChanged, self.address, f"{counted(lost_count, 'unsynced record')} lost")
+                self.__sim.trace(ProcessChanged, self.address, f"{pluralize(lost_count, 'unsynced record')} lost")
 
     def __setattr__(self, name: str, value: object) -> None:
         if name in RESERVED_NAMES:

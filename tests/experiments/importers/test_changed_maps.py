@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 from feitian_sim.experiments.importers.ceph import import_ceph
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.scenario import load
 from tests.support.layouts import survey_of
 from tests.tools.changed_maps import KINDS, MAP_COUNT, RECORDING, TIB
@@ -21,7 +21,7 @@ _SPECIAL_CASES = [(MAP_COUNT, 0), (MAP_COUNT + 1, 0)]
 
 @pytest.fixture(scope="module")
 def recorded():
-    with compiling("always"):
+    with set_compile_mode("always"):
         yield json.loads(gzip.decompress(RECORDING.read_bytes()))
 
 

@@ -458,7 +458,7 @@ def test_a_report_gives_the_object_size(imported: Import):
     dump = report()
     counters = {"num_objects": 1 << 25}
     dump["pool_stats"][1]["stat_sum"] |= counters
-    assert imported("ceph", dump).pangu.dataset.file_size.expected() == 64 << 10
+    assert imported("ceph", dump).pangu.dataset.file_size.compute_mean() == 64 << 10
     # Its 800 million replicas are placed in weighted rows.
     assert list_survival(load("scenario.yaml"))["machine"].unit_count == 12
 
@@ -473,7 +473,7 @@ def test_an_import_says_what_it_assumes_about_objects(imported: Import, kind: st
 @pytest.mark.slow
 def test_the_blocks_of_datanodes_give_their_mean_size(imported: Import):
     nodes = [datanode(f"10.0.0.{n}").replace("Last contact", "Num of Blocks: 1000000\nLast contact") for n in range(3)]
-    assert imported("hdfs", dfsadmin(Live=nodes)).pangu.dataset.file_size.expected() == 2_000_000
+    assert imported("hdfs", dfsadmin(Live=nodes)).pangu.dataset.file_size.compute_mean() == 2_000_000
 
 
 @pytest.mark.slow

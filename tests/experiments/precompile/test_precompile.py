@@ -53,7 +53,7 @@ def _record_calls(work: Callable[[], object], mode: Literal["always", "never"]) 
             calls.add((loop._function.__code__.co_filename, loop._function.__name__, _describe_type(arguments)))
         return call(loop, arguments)
 
-    with pytest.MonkeyPatch.context() as patch, compiled.compiling(mode):
+    with pytest.MonkeyPatch.context() as patch, compiled.set_compile_mode(mode):
         patch.setattr(compiled._Loop, "call", record)
         work()
     return calls

@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from feitian_sim.experiments.results.signals import Terminated, interruptible, raise_if_requested
-from feitian_sim.kernel.signals import deferred
+from feitian_sim.kernel.signals import defer_signals
 
 
 def test_sigterm_is_an_interruption_of_its_own() -> None:
@@ -36,7 +36,7 @@ def test_a_deferred_interruption_comes_after_the_block() -> None:
 
     def work() -> None:
         with interruptible():
-            with deferred():
+            with defer_signals():
                 signal.raise_signal(signal.SIGTERM)
                 steps.append("whole")
             steps.append("never")
@@ -48,7 +48,7 @@ def test_a_deferred_interruption_comes_after_the_block() -> None:
 
 def test_handlers_are_put_back() -> None:
     before = signal.getsignal(signal.SIGTERM)
-    with interruptible(), deferred():
+    with interruptible(), defer_signals():
         pass
     assert signal.getsignal(signal.SIGTERM) is before
 

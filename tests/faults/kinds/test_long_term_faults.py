@@ -45,7 +45,7 @@ def test_a_bathtub_survives_as_its_rates_say():
     for age, hazard in ((1, 0.5), (2.5, 0.85), (4, 1.9)):
         assert np.mean(years > age) == pytest.approx(math.exp(-hazard), abs=1e-4)
         assert lifetime.share_below(age * YEAR) == pytest.approx(1 - math.exp(-hazard))
-    assert lifetime.expected() / YEAR == pytest.approx(years.mean(), rel=1e-4)
+    assert lifetime.compute_mean() / YEAR == pytest.approx(years.mean(), rel=1e-4)
     assert [lifetime.quantile(share) for share in EVENLY[::997]] == lifetime.quantiles(EVENLY[::997]).tolist()
 
 
@@ -53,7 +53,7 @@ def test_a_histogram_has_its_weights_and_is_even_between_its_edges():
     downtime = DURATIONS.validate_python({"kind": "histogram", "edges": ["0s", "15m", "1h"], "weights": [9, 1]})
     drawn = downtime.quantiles(EVENLY)
     assert [np.mean(drawn < minutes * MINUTE) for minutes in (5, 15, 37.5, 60)] == pytest.approx([0.3, 0.9, 0.95, 1])
-    assert downtime.expected() == pytest.approx(10.5 * MINUTE)
+    assert downtime.compute_mean() == pytest.approx(10.5 * MINUTE)
 
 
 @pytest.mark.slow

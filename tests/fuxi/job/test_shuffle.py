@@ -82,7 +82,7 @@ def _stage(
             Parts(number, part_bytes, 2 if part_bytes else 1),
         )
     sim.run()
-    energy = datacenter.energy.used(datacenter.network.carried())
+    energy = datacenter.energy.sum_joules(datacenter.network.sum_carried())
     idle_watts = {"disks": 200 * 5.7, "switches": 6 * 184}
     work = {part: energy[part] - watts * sim.now / SECOND for part, watts in idle_watts.items()}
     return ends, datacenter.network.traffic(), shuffles.transfers + shuffles.bundles, work

@@ -55,7 +55,7 @@ class Shelf:
         self.log.append(("sector", uniform))
         return "chunk-2"
 
-    def lost(self) -> int:
+    def discard_all(self) -> int:
         self.log.append("lost")
         return 1
 

@@ -131,6 +131,6 @@ def test_what_is_not_durable_cannot_be_cut(journal: Journal, owner: Owner) -> No
 
 
 def test_what_was_there_from_the_start_is_durable(journal: Journal) -> None:
-    journal.found(["a", "b"])
+    journal.preload(["a", "b"])
     journal.crash()
     assert journal.records() == ["a", "b"]

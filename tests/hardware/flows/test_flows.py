@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Flow
 from feitian_sim.kernel import LATE, SECOND, Simulation
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from tests.support.hardware.transfers import AT_ONCE, RATE, Transfers, fat_tree, tree
 
 
@@ -348,7 +348,7 @@ def test_compiled_or_not_the_flows_end_at_the_same_nanosecond():
     ends = []
     for mode in ("never", "always"):
         for seed in range(5):
-            with compiling(mode):
+            with set_compile_mode(mode):
                 transfers, _ = eventful(seed)
                 transfers.center.sim.run()
             ends.append((transfers.ended, transfers.center.network.traffic(), transfers.center.sim.facts.digest()))

@@ -8,7 +8,7 @@ import pytest
 from feitian_sim.hardware.flows import incremental_rates, rates
 from feitian_sim.hardware.flows.arrays import HEAD, TAIL
 from feitian_sim.hardware.flows.slots import Slots
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from tests.support.hardware.max_min import brute_force
 
 RACKS, MACHINES = 6, 8
@@ -20,7 +20,7 @@ class Book:
     """Flows between the machines of a tree, in slots, in the order in which they started."""
 
     def __init__(self, capacity: np.ndarray, compiled: bool = False) -> None:
-        self.solve = compiling("always" if compiled else "never")(rates.update)
+        self.solve = set_compile_mode("always" if compiled else "never")(rates.update)
         self.slots = Slots()
         self.capacity = capacity
         self.order: list[int] = []

@@ -24,7 +24,7 @@ def cluster(sim: Simulation, watts: Any, *, machines: int = 1, cores: int = 4, *
 
 def used(datacenter: DataCenter, part: str = "machines") -> float:
     """Joules so far."""
-    return datacenter.energy.used(datacenter.network.carried())[part]
+    return datacenter.energy.sum_joules(datacenter.network.sum_carried())[part]
 
 
 def test_800_busy_hosts_use_the_published_energy_of_a_day() -> None:

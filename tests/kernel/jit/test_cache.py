@@ -14,7 +14,7 @@ import pytest
 from feitian_sim.experiments.results.signals import interruptible
 from feitian_sim.kernel.jit import cache as compiled_cache
 from feitian_sim.kernel.jit import compiled
-from feitian_sim.kernel.jit.compiled import _Loop, compiling
+from feitian_sim.kernel.jit.compiled import _Loop, set_compile_mode
 from tests.support.timing import HANG_TIMEOUT_S
 
 pytestmark = pytest.mark.slow
@@ -44,7 +44,7 @@ DAMAGE = {
 @pytest.fixture(autouse=True)
 def _empty_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
-    with compiling("always"):
+    with set_compile_mode("always"):
         yield
 
 

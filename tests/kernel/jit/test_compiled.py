@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.kernel.jit.compiled import _import_backend, compiled, compiling, inlined
+from feitian_sim.kernel.jit.compiled import _import_backend, compiled, inlined, set_compile_mode
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 
@@ -96,7 +96,7 @@ def mix(narrow, rows, last, ratios):
 def test_both_forms_widen_integers_and_write_to_records(mode) -> None:
     rows = np.zeros(2, np.dtype([("small", np.uint8), ("total", np.int64), ("pair", np.int32, (2,))], align=True))
     rows["small"] = 200
-    with compiling(mode):
+    with set_compile_mode(mode):
         assert mix(np.full(2, 10**5, np.int32), rows, rows[1], np.zeros(1)) == np.inf
     total = 10**10 + 200 * 2**20
     assert [rows[name].tolist() for name in rows.dtype.names] == [[2, 200], [total - 1, total], [[0, -1], [0, -1]]]
@@ -126,7 +126,7 @@ def test_a_helper_is_compiled_once_for_all_integers_and_callers(tmp_path: Path, 
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
     translate = _import_backend()._translate
     before = translate.cache_info().currsize
-    with compiling("always"):
+    with set_compile_mode("always"):
         assert add_all(Cells(np.full(1, 20, np.uint8), 0.5), 300) == 310.5
     assert translate.cache_info().currsize - before == len([add, add_twice])
 
@@ -140,5 +140,5 @@ def test_the_determinism_guard_allows_an_interpreted_loop():
     load: [{kind: read, clients: 1, limit: 1}]
     check: {}
     """
-    with compiling("never"):
+    with set_compile_mode("never"):
         assert build(load_text(scenario)).run().metrics["pangu.read_latency_s.count"] == 1

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel.jit import compiled
 from feitian_sim.kernel.jit import forecast as compiled_work
-from feitian_sim.kernel.jit.forecast import start_task, tracking_run
+from feitian_sim.kernel.jit.forecast import start_task, track_run
 
 COMPILE_S = 10.0
 CALLS = 100
@@ -37,7 +37,7 @@ class FakeLoop:
         """Simulate a run of ``CALLS`` steps, with ``cpu_s`` of work in those of ``calls``."""
         calls = list(calls)
         for call in calls:
-            with tracking_run(lambda call=call: call / CALLS):
+            with track_run(lambda call=call: call / CALLS):
                 self._loop.call((cpu_s / len(calls),))
 
     def run_batch(self, runs: int, cpu_s: float) -> None:

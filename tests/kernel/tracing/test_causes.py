@@ -105,7 +105,7 @@ def _served_after(story: Story, waits_s: int) -> None:
 
     def request() -> None:
         story.mark("asked")
-        waiting.append(sim.queued(story.step("served", (2, story.step("answered")))))
+        waiting.append(sim.mark_queued(story.step("served", (2, story.step("answered")))))
 
     def free() -> None:
         story.mark("freed")
@@ -133,7 +133,7 @@ def test_a_queue_that_own_work_lets_continue_hides_no_step(story: Story) -> None
 
     def request() -> None:
         story.mark("asked")
-        waiting.append(sim.queued(story.step("served")))
+        waiting.append(sim.mark_queued(story.step("served")))
         sim.call_later(SECOND, story.step("looked up", (1, lambda: waiting.pop()())))
 
     sim.call_later(SECOND, request)

@@ -37,7 +37,7 @@ def test_weighted_statistics_are_those_of_the_expanded_sample(seed, finite, recu
     chance = np.random.default_rng(seed)
     seconds, times = chance.exponential(size=25), chance.integers(0, 12, size=25)
     unfinished = chance.exponential(size=finite), chance.exponential(2, size=recurring)
-    found, expanded = Durations(seconds, *unfinished).repeated(times), Durations(np.repeat(seconds, times), *unfinished)
+    found, expanded = Durations(seconds, *unfinished).repeat(times), Durations(np.repeat(seconds, times), *unfinished)
     for name, statistic in STATISTICS.items():
         ours, theirs = statistic(found), statistic(expanded)
         assert (ours, upper_bound(ours)) == pytest.approx((theirs, upper_bound(theirs))), name

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 import pytest
 
 import feitian_sim
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
@@ -97,7 +97,7 @@ def test_a_small_run_with_an_empty_cache_does_not_import_numba(fresh_runs: dict[
 def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: dict[str, FreshRun]) -> None:
     fresh_run = fresh_runs[name]
     assert not fresh_run.has_imported_numba, "the reference must be interpreted"
-    with compiling("always"):
+    with set_compile_mode("always"):
         result = build(load_text(fresh_run.scenario)).run()
     assert result.metrics["pangu.repaired_bytes"] == fresh_run.repaired_bytes > 0
     assert result.digest == fresh_run.digest

@@ -501,7 +501,7 @@ def test_the_placement_of_datasets_keeps_the_rule_and_the_balance(sim):
 
 def test_millions_of_recovery_times_keep_their_statistics():
     seconds, times = np.arange(100.0, 0.0, -1.0), np.full(100, 1_000_003)
-    found = Durations(seconds).repeated(times)
+    found = Durations(seconds).repeat(times)
     assert len(found.ended) == 100
     expected = {"mean": 50.5, "p95": 95, "p99": 99, "max": 100, "count": 100_000_300}
     assert {name: STATISTICS[name](found) for name in expected} == pytest.approx(expected, rel=0.011)

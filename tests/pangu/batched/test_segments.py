@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.pangu.batched.requests import loop, state
 from feitian_sim.pangu.loads.batched import request_arrays
 from feitian_sim.runtime.segment_stats import measure
@@ -51,7 +51,7 @@ def singles(monkeypatch):
     monkeypatch.setattr(loop, "_admit", note_arrival)
     monkeypatch.setattr(loop, "_finish", note_end)
     monkeypatch.setattr(request_arrays, "_ENDING_ROWS", 200)
-    with compiling("never"):
+    with set_compile_mode("never"):
         yield requests
 
 

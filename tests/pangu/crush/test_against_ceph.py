@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.pangu.placement.group_map import GroupMap
 from tests.tools.crushtool import BALANCED, CLUSTERS, RECORDING, create_tree, list_states
 
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(scope="module")
 def recorded():
-    with np.load(RECORDING) as arrays, compiling("always"):
+    with np.load(RECORDING) as arrays, set_compile_mode("always"):
         yield dict(arrays)
 
 
@@ -77,5 +77,5 @@ def test_the_interpreted_loop_gives_the_same_disks(recorded):
     state = list_states(cluster)["reweights"]
     tree = create_tree(cluster, state)
     expected = tree.map_groups(cluster.pool, np.arange(64), state.is_in)
-    with compiling("never"):
+    with set_compile_mode("never"):
         assert np.array_equal(tree.map_groups(cluster.pool, np.arange(64), state.is_in), expected)

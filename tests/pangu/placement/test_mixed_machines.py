@@ -145,4 +145,4 @@ def test_each_kind_draws_its_own_power() -> None:
     sim = Simulation(seed=1)
     datacenter = DataCenter(sim, ClusterConfig.model_validate(cluster))
     sim.run_until(10 * SECOND)
-    assert datacenter.energy.used(datacenter.network.carried())["machines"] == pytest.approx(5500)
+    assert datacenter.energy.sum_joules(datacenter.network.sum_carried())["machines"] == pytest.approx(5500)

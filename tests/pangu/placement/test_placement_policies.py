@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import KIB, MIB, Simulation, Stream
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cell import CellPlacement
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -136,9 +136,9 @@ def test_available_space_prefers_as_often_as_it_says(gap: float, preference: flo
 def test_the_compiled_choice_is_the_plain_one():
     view = cluster([3, 1, 5, 4, 2])
     policy = prepared({"kind": "available-space", "tolerance": 0.01}, view)
-    with compiling("always"):
+    with set_compile_mode("always"):
         compiled = placed(policy, view, 300, size=MIB)
-    with compiling("never"):
+    with set_compile_mode("never"):
         assert (placed(policy, view, 300, size=MIB) == compiled).all()
 
 

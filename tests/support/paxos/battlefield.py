@@ -25,7 +25,7 @@ from feitian_sim.paxos import (
     Snapshot,
     TakeSnapshot,
     Write,
-    founding_record,
+    create_first_record,
 )
 from tests.support.paxos.checks import Checks, Violation
 from tests.support.paxos.members import CLOCK_DRIFT, Member
@@ -90,7 +90,7 @@ class Battlefield:
     def _make(self, number: int, members: tuple[int, ...]) -> Member:
         rate = 1.0 + self.drift * (2 * self.stream.uniform() - 1)
         member = self.members[number] = Member(number, self.stream.integer(10**12), rate)
-        member.disk.records.append(founding_record(members))
+        member.disk.records.append(create_first_record(members))
         member.disk.durable = 1
         return member
 
@@ -136,7 +136,7 @@ class Battlefield:
             return
         due, clock_ns = member.replica.next_wake_ns, member.clock(self.now)
         if due is not None and due <= clock_ns:
-            self._do(member, member.replica.woken(clock_ns, self.stream.uniform()))
+            self._do(member, member.replica.on_timer(clock_ns, self.stream.uniform()))
         self.later(5 * MILLISECOND // self._haste, self._arm, member, incarnation)
 
     def _do(self, member: Member, effects: list[Effect]) -> None:
@@ -199,7 +199,7 @@ class Battlefield:
         member.held = [send for send in member.held if send.after > mine]
         for send in ready:
             self._transmit(member, send.to, send.message)
-        self._do(member, member.replica.durable(mine, member.clock(self.now)))
+        self._do(member, member.replica.on_durable(mine, member.clock(self.now)))
 
     def _save(self, member: Member, snapshot: Snapshot, restored: Snapshot | None) -> None:
         self.later(
@@ -221,7 +221,7 @@ class Battlefield:
             member.disk.snapshot = snapshot
         if restored is not None and restored.index > member.applied:
             member.state, member.applied = restored.image, restored.index
-        self._do(member, member.replica.snapshot_saved(snapshot, member.clock(self.now)))
+        self._do(member, member.replica.on_snapshot_saved(snapshot, member.clock(self.now)))
 
     def _cut_when_durable(self, member: Member, record: int, incarnation: int) -> None:
         disk = member.disk
@@ -251,4 +251,4 @@ class Battlefield:
         member = self.members[to]
         if member.replica is None or self._sleeps(member, self._deliver, sender, to, message):
             return
-        self._do(member, member.replica.received(sender, message, member.clock(self.now)))
+        self._do(member, member.replica.on_message(sender, message, member.clock(self.now)))

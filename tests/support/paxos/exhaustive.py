@@ -24,7 +24,7 @@ from feitian_sim.paxos import (
     Replica,
     Send,
     Write,
-    founding_record,
+    create_first_record,
 )
 from feitian_sim.paxos.messages import HeartbeatSeen
 from feitian_sim.paxos.records import AcceptedSlots, Base, LearnedSlots
@@ -102,7 +102,7 @@ class Search:
         self.states = 0
         first, sent = [], 0
         for number in range(3):
-            record = founding_record((0, 1, 2), 0)
+            record = create_first_record((0, 1, 2), 0)
             local = Local(Replica(number, CONFIG, (0, 1, 2), 0, [record], first_leader=0), [record], 1, 1, 0)
             sent |= self._do(number, local, local.replica.start(0, 0.5))
             first.append(self._enter(local))
@@ -186,18 +186,18 @@ class Search:
         match event:
             case ("hears", index):
                 sender, _, message = self._messages[index]
-                sent = self._do(number, local, local.replica.received(sender, message, local.now_ns))
+                sent = self._do(number, local, local.replica.on_message(sender, message, local.now_ns))
             case ("syncs",):
                 if local.durable == len(local.records):
                     return None
                 local.durable = len(local.records)
                 held, local.held = local.held, []
                 sent = self._do(number, local, held)
-                sent |= self._do(number, local, local.replica.durable(local.durable - local.before, local.now_ns))
+                sent |= self._do(number, local, local.replica.on_durable(local.durable - local.before, local.now_ns))
             case ("wakes",):
                 if local.replica.next_wake_ns is None:
                     return None
-                sent = self._do(number, local, local.replica.woken(local.now_ns, 0.5))
+                sent = self._do(number, local, local.replica.on_timer(local.now_ns, 0.5))
             case ("is asked", value):
                 if not local.replica.is_leader:
                     return None

@@ -57,7 +57,7 @@ def _votes_as_a_count(patch: Patch) -> None:
                 # The next member that has not voted votes.
                 proposal.accepted |= proposal.accepted + 1
 
-    patch.setattr(Rounds, "accepted", accepted)
+    patch.setattr(Rounds, "on_accepted", accepted)
 
 
 def _first_value(patch: Patch) -> None:
@@ -65,14 +65,14 @@ def _first_value(patch: Patch) -> None:
         for slot, entry in entries:
             self._accepted.setdefault(slot, entry)
 
-    patch.setattr(Campaign, "_take", take)
+    patch.setattr(Campaign, "_keep_highest_ballots", take)
 
 
 def _noops_over_values(patch: Patch) -> None:
-    def must_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
         return [(NOOP, 0)] * (max(self._accepted, default=after) - after)
 
-    patch.setattr(Campaign, "must_propose", must_propose)
+    patch.setattr(Campaign, "list_values_to_propose", list_values_to_propose)
 
 
 def _cut_before_saved(patch: Patch) -> None:
@@ -133,10 +133,10 @@ def _no_barrier(patch: Patch) -> None:
 
 
 def _freed_by_anybody(patch: Patch) -> None:
-    def leader_resigned(self: Role, sender: int, ballot: Any, now_ns: int) -> None:
+    def on_leader_resigned(self: Role, sender: int, ballot: Any, now_ns: int) -> None:
         self.timer.release(now_ns)
 
-    patch.setattr(Role, "leader_resigned", leader_resigned)
+    patch.setattr(Role, "on_leader_resigned", on_leader_resigned)
 
 
 def _no_pre_vote(patch: Patch) -> None:

@@ -29,7 +29,7 @@ from feitian_sim.paxos import (
     Snapshot,
     TakeSnapshot,
     Write,
-    founding_record,
+    create_first_record,
 )
 from feitian_sim.paxos.messages import PreVote
 from feitian_sim.paxos.records import AcceptedSlots, LearnedSlots, Promised
@@ -42,7 +42,7 @@ class Actor:
 
     def __init__(self, number: int, members: tuple[int, ...], first_leader: int | None) -> None:
         self.number = number
-        self.records: list[Any] = [founding_record(members, first_leader)]
+        self.records: list[Any] = [create_first_record(members, first_leader)]
         self.durable = 1
         self.before = 1
         self.snapshot: Snapshot | None = None
@@ -92,7 +92,7 @@ class Stage:
     def wake(self, number: int, uniform: float = 0.5) -> None:
         """A member's timer goes off."""
         self._act(f"{number} wakes")
-        self._do(number, self.replica(number).woken(self.now, uniform))
+        self._do(number, self.replica(number).on_timer(self.now, uniform))
 
     def join_election(self, number: int, uniform: float = 0.5) -> None:
         """A member waits as long as it bears, and stands for election."""
@@ -141,7 +141,7 @@ class Stage:
         held, actor.held = actor.held, []
         for send in held:
             self._do(number, [send])
-        self._do(number, self.replica(number).durable(mine, self.now))
+        self._do(number, self.replica(number).on_durable(mine, self.now))
 
     def save(self, number: int) -> None:
         """A member's snapshot is durable."""
@@ -151,7 +151,7 @@ class Stage:
             self._act(f"{number} has saved the snapshot of {snapshot.index}")
             if snapshot.index > self.replica(number).chosen:
                 actor.applied = list(snapshot.image)
-            self._do(number, self.replica(number).snapshot_saved(snapshot, self.now))
+            self._do(number, self.replica(number).on_snapshot_saved(snapshot, self.now))
         actor.saving = []
 
     def deliver(self, sender: int, to: int, *, kind: type | None = None, twice: bool = False) -> None:
@@ -242,7 +242,7 @@ class Stage:
         replica = self.actors[to].replica
         if replica is not None:
             self._line(to, f"hears from {sender}: {_text(message)}")
-            self._do(to, replica.received(sender, message, self.now))
+            self._do(to, replica.on_message(sender, message, self.now))
 
     def _do(self, number: int, effects: list[Effect]) -> None:
         actor = self.actors[number]

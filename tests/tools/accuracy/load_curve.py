@@ -18,7 +18,7 @@ from scipy.stats import poisson
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Floats, rows
 from feitian_sim.kernel.measures.request_bins import weights, with_bins
-from feitian_sim.kernel.measures.request_latency import dropped_arrivals, loads_of
+from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, loads_of
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.scenario import build
@@ -123,7 +123,7 @@ def _collect_requests(run: Run, load: Any, name: str) -> _Requests:
         if kind == "pangu.operation":
             is_own &= ~np.isin(ended["op"].astype(str), _PANGU_SETUP_OPS)
         ended = {key: column[is_own] for key, column in ended.items()}
-    parts = [ended, rows(dropped_arrivals(tables), load=name)]
+    parts = [ended, rows(collect_dropped_arrivals(tables), load=name)]
     if kind != "ecs.instance_requested" and (unfinished := rows(tables.columns("run.unfinished"), load=name)):
         parts.append({"start_s": np.repeat(unfinished["start_s"], unfinished["count"])})
     columns = [np.zeros((3, 0))]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 from importlib import import_module
 
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from tests.tools.benchmarks.flows import load_solver
 from tests.tools.benchmarks.line import Line, number
 
@@ -19,7 +19,7 @@ PARTS = (
 )  # fmt: skip
 
 
-@compiling("always")
+@set_compile_mode("always")
 def main(names: list[str]) -> int:
     """Measure one part after the other, and print the table. Return 1 if a guard against regression fails."""
     # Otherwise the first part with many flows would pay for loading the compiled solver.

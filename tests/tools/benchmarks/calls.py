@@ -9,7 +9,7 @@ from typing import Any
 
 from feitian_sim.authority import Authorizer, CredentialIssuer, ZhongkuiConfig
 from feitian_sim.hardware import ClusterConfig, DataCenter
-from feitian_sim.kernel import SECOND, Simulation, less_collection
+from feitian_sim.kernel import SECOND, Simulation, reduce_gc
 from feitian_sim.kuafu import Kuafu, Need
 from feitian_sim.scenario import build, load_text
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts
@@ -61,7 +61,7 @@ def calls(count: int) -> float:
             target = addresses[(at + 1 + left[0] % 31) % 32]
             endpoints[at].call(target, Ask(1), SECOND, lambda _: request(at), _wrong)
 
-    with less_collection():
+    with reduce_gc():
         for number in range(100):
             request(number % 32)
         sim.run_until(SECOND // 1000)
@@ -77,7 +77,7 @@ def read_s() -> float:
     platform = build(load_text(READS))
     done: list[Any] = []
     platform.sim.facts.subscribe("nuwa.operation", lambda _, operation: done.append(operation.zxid))
-    with less_collection():
+    with reduce_gc():
         platform.sim.run_until(SECOND // 2)
         done.clear()
         started = process_time()

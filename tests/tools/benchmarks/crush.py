@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from time import process_time
 
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.rule import SpreadRule
 from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s
@@ -17,7 +17,7 @@ _SIZES = ((20, 2, 5, 4096), (250, 20, 12, 500_000))
 
 def lines() -> Iterator[Line]:
     """The cost of each group at the start, and that of one disk that is marked out."""
-    with compiling("always"):
+    with set_compile_mode("always"):
         GroupMap(Cluster([1] * 5, [(4,)], 3, SpreadRule(), groups=8).create_map())
         for racks, machines, disks, groups in _SIZES:
             for width in (3, 11):

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.flows import rates
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.scenario.load import data_dirs
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, ratio
 
@@ -69,7 +69,7 @@ def _replay_s(folder: Path, name: str, *, whole: bool = False) -> float:
     return replay(folder, name, whole=whole)[0]
 
 
-@compiling("always")
+@set_compile_mode("always")
 def load_solver() -> None:
     """Switch this process to the compiled solver, by running one flow."""
     sim = Simulation(seed=1)

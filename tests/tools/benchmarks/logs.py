@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from time import process_time
 from typing import Any
 
-from feitian_sim.kernel import SECOND, less_collection
+from feitian_sim.kernel import SECOND, reduce_gc
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
 from feitian_sim.pangu.content.extents import Extent, checksum
 from feitian_sim.pangu.wiring import PanguCell
@@ -50,7 +50,7 @@ def appends(count: int) -> float:
         for _ in range(WRITERS):
             sim.process(write(log))
 
-    with less_collection():
+    with reduce_gc():
         sim.run_until(SECOND // 100)
         sim.process(start())
         started = process_time()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from time import process_time
 
-from feitian_sim.kernel import SECOND, less_collection
+from feitian_sim.kernel import SECOND, reduce_gc
 from feitian_sim.scenario import build, load_text
 from tests.tools.benchmarks.calls import calls
 from tests.tools.benchmarks.line import Line
@@ -36,7 +36,7 @@ def operation_s() -> float:
     platform = build(load_text(CELL))
     sim, tables = platform.sim, platform.facts
     assert tables is not None, "a platform collects its facts"
-    with less_collection():
+    with reduce_gc():
         sim.run_until(10 * SECOND)
         started = process_time()
         sim.run_until(16 * SECOND)

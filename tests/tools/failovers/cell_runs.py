@@ -101,7 +101,7 @@ def _suspend_elision(platform: Platform) -> None:
 
     def suspend() -> None:
         network.install_injector(injector, (FAULT_ENDS_S + STALL_S) * SECOND)
-        platform.datacenter.changed()
+        platform.datacenter.announce_change()
 
     platform.sim.call_at((FAULT_AT_S - 1) * SECOND, suspend)
 

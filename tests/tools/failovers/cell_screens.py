@@ -11,7 +11,7 @@ from feitian_sim.experiments.answer.loads import measure_loads
 from feitian_sim.experiments.answer.summary_rows import select_summary
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome, describe_requests
 from feitian_sim.kernel.measures.incident import Effect
-from feitian_sim.kernel.measures.intervals import Interval, merged
+from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
 from feitian_sim.runtime.workload_metrics import list_values
 from tests.support.request_rules import recompute_row
 from tests.tools.failovers.cell_runs import CellRun
@@ -63,12 +63,12 @@ def list_hangs(run: CellRun, loads: Iterable[str]) -> list[Interval]:
         hanging = requests[has_failed | (requests["latency_s"] > usual_s + _HANG_MARGIN_S)]
         due_s = hanging["start_s"] + usual_s * ~has_failed[hanging.index]
         hangs += zip(due_s.clip(lower=FAULT_AT_S), hanging["end_s"], strict=True)
-    return merged((start_s, end_s) for start_s, end_s in hangs if start_s < end_s)
+    return merge_intervals((start_s, end_s) for start_s, end_s in hangs if start_s < end_s)
 
 
 def list_outages(run: CellRun, systems: Collection[str]) -> list[Interval]:
     """Return the time in which the timeline shows one of these systems without a leader, or in an outage."""
-    return merged(
+    return merge_intervals(
         (period.start_s, run.result.tables.duration_s if period.end_s is None else period.end_s)
         for period in run.periods
         if period.system in systems and period.effect in (Effect.LEADERLESS, Effect.OUTAGE) and period.state != "VM down"

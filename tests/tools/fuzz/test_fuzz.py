@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.triggers import fault_windows
-from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.batched.copies import loop
 from feitian_sim.pangu.durability.cycles import _Sampler
@@ -130,7 +130,7 @@ def test_slow_batched_copies_are_a_hang_only_if_their_clock_stands(
         "pangu": {"model": "batched", "dataset": {"bytes": "4GiB"}},
         "faults": [{"kind": "machine-loss", "at": "1m", "target": {"machine": "r3/m0"}}],
     }
-    with compiling("never"):
+    with set_compile_mode("never"):
         assert evaluate(Case(scenario, "run", ("--no-figures",))).status == status
 
 

@@ -63,7 +63,7 @@ class Layout:
         """
         if self.weight == 1 or config.dataset is None:
             return len(sizes), sizes
-        complete = sizes[:-1] if len(sizes) > 1 else np.array([config.dataset.file_size.expected()], dtype=np.int64)
+        complete = sizes[:-1] if len(sizes) > 1 else np.array([config.dataset.file_size.compute_mean()], dtype=np.int64)
         return max(1, round(config.dataset.bytes * len(complete) / int(complete.sum()))), complete
 
     @property
@@ -174,7 +174,7 @@ def _file_sizes(stream: Stream, config: DatasetConfig, weight: int) -> Iterator[
     """Yield random file sizes in batches; the last is shortened so they sum to the dataset over ``weight``."""
     missing = -(-config.bytes // weight)
     while missing > 0:
-        count = min(_BLOCK, int(missing / max(config.file_size.expected(), 1.0) * 1.05) + 16)
+        count = min(_BLOCK, int(missing / max(config.file_size.compute_mean(), 1.0) * 1.05) + 16)
         sizes = np.maximum(config.file_size.samples(stream, count), 1)
         sizes = sizes[: int(np.searchsorted(np.cumsum(sizes), missing)) + 1]
         missing -= int(sizes.sum())

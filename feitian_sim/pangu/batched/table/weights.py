@@ -73,7 +73,9 @@ def _list_kinds(cluster: ClusterConfig, absent: Collection[str]) -> list[tuple[M
     """Return each kind of machine with disks and its number, without the ``absent`` machines unless none is left."""
     kinds = [(kind.machine, kind.count) for kind in cluster.inventory.kinds]
     names = set(absent)
-    present = [(kind.machine, 1) for name, kind in cluster.inventory.named() if name not in names] if names else kinds
+    present = (
+        [(kind.machine, 1) for name, kind in cluster.inventory.list_servers() if name not in names] if names else kinds
+    )
     return [(machine, count) for machine, count in present if machine.disk_count] or kinds
 
 

@@ -108,7 +108,7 @@ class ClosedLoad(RequestSource):
         self._ended = kept * self._ended + ended
         self._seen_ns = kept * self._seen_ns + window_ns
         # One more, since a window may be too short for any. Clients that start together are faster only at first.
-        think_ns = self.config.think.expected() if self.config.think else 0.0
+        think_ns = self.config.think.compute_mean() if self.config.think else 0.0
         self.rate = min((self._ended + 1) / self._seen_ns, self._client_count / max(1.0, think_ns)) * SECOND
         if ended >= _MEMORY:
             self.peak_rate = max(self.peak_rate, self.rate)

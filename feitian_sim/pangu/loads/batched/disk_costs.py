@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 def find_synced_bytes(loads: Sequence[ReadLoad | WriteLoad], config: PanguConfig) -> float:
     """Return the mean size of a write to one disk, which is followed by a sync; at least 1."""
     sizes = [
-        min(load.file_size.expected(), find_step_bytes(load, config)) for load in loads if isinstance(load, WriteLoad)
+        min(load.file_size.compute_mean(), find_step_bytes(load, config)) for load in loads if isinstance(load, WriteLoad)
     ]
     return max(1.0, plain_sum(sizes) / max(1, len(sizes)) / config.scheme.data_count)
 

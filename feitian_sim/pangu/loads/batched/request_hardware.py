@@ -119,7 +119,7 @@ def _estimate_rate(
     )
     parallel = min(accesses, config.scheme.width if load.kind == "write" else count_stripe_chunks(load, config))
     clients = load.client_count(len(datacenter.machines)) or 1
-    think_s = load.think.expected() / SECOND if load.think else 0
+    think_s = load.think.compute_mean() / SECOND if load.think else 0
     rate = clients / (max(think_s + work_s / parallel, 1e-6) + max(0.0, (clients - 1) * work_s / len(disks) - think_s))
     return min(rate, sum(machine.config.nic for machine in datacenter.machines) / 8 / size_bytes)
 

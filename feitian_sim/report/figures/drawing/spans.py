@@ -21,7 +21,7 @@ from matplotlib.transforms import Bbox, ScaledTranslation, Transform, Transforme
 
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
-from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.kernel.measures.intervals import merge_intervals
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import FigureBuilder, Panel
 from feitian_sim.report.figures.drawing.edits import TextWrapper, measure_lines, measure_text, measure_width, wrap_text
@@ -157,7 +157,7 @@ def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
     for span in select(SpanKind.WARMUP):
         _shade(builder, span.start_s, span.end_s, WARMUP_FILL)
         builder.mark(span.label, Patch(facecolor=WARMUP_FILL, linewidth=0))
-    for shaded_start_s, shaded_end_s in merged([(span.start_s, span.end_s) for span in select(SpanKind.SHADED)]):
+    for shaded_start_s, shaded_end_s in merge_intervals([(span.start_s, span.end_s) for span in select(SpanKind.SHADED)]):
         _shade(builder, shaded_start_s, shaded_end_s, FAULT_FILL)
     marked = select(SpanKind.SHADED, SpanKind.LINE)
     for panel in builder.panels:

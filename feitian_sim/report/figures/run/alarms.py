@@ -37,10 +37,10 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     rules = run.column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
-    from feitian_sim.shennong.truth import Outcome, alarms_of, belonging, faults_of, judge_by_alarms
+    from feitian_sim.shennong.truth import Outcome, alarms_of, faults_of, judge_by_alarms, match_alarms
 
     alarms, faults = alarms_of(run), faults_of(run)
-    true = {position for position, _ in belonging(alarms, faults)}
+    true = {position for position, _ in match_alarms(alarms, faults)}
     raised = [
         (alarm.rule, alarm.fired_s, alarm.resolved_s, "true alarm" if number in true else "false alarm")
         for number, alarm in enumerate(alarms)

@@ -12,7 +12,7 @@ from matplotlib.ticker import FixedLocator, NullFormatter
 
 from feitian_sim.experiments.answer.triggers import Window, fault_windows
 from feitian_sim.kernel.measures.tables import Column
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, natural_order
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel, get_active_layout
@@ -202,4 +202,6 @@ def _shade_faults(panel: Panel, faults: Sequence[Window], starts: list[tuple[str
 
 def _caption(job: str, attempts: int, machines: int, step: int) -> str:
     some = "" if step == 1 else f" (one machine in {step})"
-    return f"The {attempts:,} attempts of the task instances of {job} on {counted(machines, 'machine')}{some}, in run 0."
+    return (
+        f"The {attempts:,} attempts of the task instances of {job} on {pluralize(machines, 'machine')}{some}, in run 0."
+    )

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Simulation, Steps
-from feitian_sim.kernel.units import rounded_size
+from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.content import etag_of
@@ -125,7 +125,7 @@ class ObjectProcesses:
             while error := (yield from self._execute(client, bucket.name, request)):
                 if error not in _PASSING:
                     raise ScenarioError(
-                        f"load {self._name}: object {request.key} with {rounded_size(request.size_bytes)} cannot be "
+                        f"load {self._name}: object {request.key} with {format_rounded_size(request.size_bytes)} cannot be "
                         f"written before the first request: {error}"
                     )
                 yield self._sim.timeout(_AGAIN_NS)

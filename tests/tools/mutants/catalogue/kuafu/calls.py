@@ -18,7 +18,7 @@ _ATTACKS = "scenarios/check/attacks.yaml"
 
 
 def _retried_elsewhere(patch: Patch, hit: Hit) -> None:
-    failed = ServiceCaller._failed
+    failed = ServiceCaller._on_error
 
     def elsewhere(self: ServiceCaller, requested: Any, address: str, error: Any) -> None:
         failed(self, requested, address, error)
@@ -26,7 +26,7 @@ def _retried_elsewhere(patch: Patch, hit: Hit) -> None:
             hit()
             requested.address = ""
 
-    patch.setattr(ServiceCaller, "_failed", elsewhere)
+    patch.setattr(ServiceCaller, "_on_error", elsewhere)
 
 
 def _any_incarnation(patch: Patch, hit: Hit) -> None:
@@ -160,7 +160,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a call that may have run is reported as not run when its last retry is refused",
         "CockroachDB issue 10023 and pull request 10703: the error of a retry hides that the first attempt succeeded",
         expected=(),
-        plant=edit(ServiceCaller._failed, "error = call.error", "pass"),
+        plant=edit(ServiceCaller._on_error, "error = call.error", "pass"),
         scenario="scenarios/check/calls.yaml",
         origin="blind-1",
         first_result=FirstResult("missed", 1200, "calls"),

@@ -53,7 +53,7 @@ def _no_deadline_without_addresses(patch: Patch, hit: Hit) -> None:
         if not call.attempts and not call.over:
             hit()
 
-    patch.setattr(ServiceCaller, "_never_known", waits_on)
+    patch.setattr(ServiceCaller, "_report_if_unresolved", waits_on)
 
 
 def _empty_list_ends_no_call(patch: Patch, hit: Hit) -> None:

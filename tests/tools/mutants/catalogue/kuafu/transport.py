@@ -15,7 +15,7 @@ _FLOOD = "scenarios/check/flood.yaml"
 
 
 def _window_of_the_cancelled_kept(patch: Patch, hit: Hit) -> None:
-    answered = ConnectionEnd._answered
+    answered = ConnectionEnd._on_response
 
     def kept(self: ConnectionEnd, response: Any) -> None:
         request = response.request
@@ -27,7 +27,7 @@ def _window_of_the_cancelled_kept(patch: Patch, hit: Hit) -> None:
             account.held += request.size_bytes
         answered(self, response)
 
-    patch.setattr(ConnectionEnd, "_answered", kept)
+    patch.setattr(ConnectionEnd, "_on_response", kept)
 
 
 def _debt_forgiven(patch: Patch, hit: Hit) -> None:
@@ -69,9 +69,9 @@ def _nobody_woken(patch: Patch, hit: Hit) -> None:
 def _taken_in_as_it_comes(patch: Patch, hit: Hit) -> None:
     def in_turn(self: ConnectionEnd, envelope: Any) -> None:
         hit()
-        self.arrived(envelope)
+        self.on_arrival(envelope)
 
-    patch.setattr(ConnectionEnd, "_arrived_in_order", in_turn)
+    patch.setattr(ConnectionEnd, "_deliver_in_order", in_turn)
 
 
 def _released_twice(patch: Patch, hit: Hit) -> None:

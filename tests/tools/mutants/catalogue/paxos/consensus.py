@@ -22,7 +22,7 @@ _send_durable = ReplicaContext.send_durable
 _apply = Learner._apply
 _end = Leadership.end
 _init = Replica.__init__
-_must_propose = Campaign.must_propose
+_must_propose = Campaign.list_values_to_propose
 _learn = Learner.learn
 
 
@@ -58,7 +58,7 @@ def _votes_as_a_count(patch: Patch, hit: Hit) -> None:
                 # The next member that has not voted votes.
                 proposal.accepted |= proposal.accepted + 1
 
-    patch.setattr(Rounds, "accepted", accepted)
+    patch.setattr(Rounds, "on_accepted", accepted)
 
 
 def _first_value(patch: Patch, hit: Hit) -> None:
@@ -68,34 +68,34 @@ def _first_value(patch: Patch, hit: Hit) -> None:
                 hit()
             self._accepted.setdefault(slot, entry)
 
-    patch.setattr(Campaign, "_take", take)
+    patch.setattr(Campaign, "_keep_highest_ballots", take)
 
 
 def _noops_over_values(patch: Patch, hit: Hit) -> None:
-    def must_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
         hit()
         return [(NOOP, 0)] * (max(self._accepted, default=after) - after)
 
-    patch.setattr(Campaign, "must_propose", must_propose)
+    patch.setattr(Campaign, "list_values_to_propose", list_values_to_propose)
 
 
 def _log_dropped(patch: Patch, hit: Hit) -> None:
-    def must_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
         if _must_propose(self, after):
             hit()
         return []
 
-    patch.setattr(Campaign, "must_propose", must_propose)
+    patch.setattr(Campaign, "list_values_to_propose", list_values_to_propose)
 
 
 def _holes_left(patch: Patch, hit: Hit) -> None:
-    def must_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
         if len(self._accepted) < max(self._accepted, default=after) - after:
             hit()
         # Values close up where nothing was accepted.
         return [(entry.value, entry.size_bytes) for slot, entry in sorted(self._accepted.items()) if slot > after]
 
-    patch.setattr(Campaign, "must_propose", must_propose)
+    patch.setattr(Campaign, "list_values_to_propose", list_values_to_propose)
 
 
 def _cut_before_saved(patch: Patch, hit: Hit) -> None:
@@ -125,11 +125,11 @@ def _keeps_what_waits(patch: Patch, hit: Hit) -> None:
 
 
 def _freed_by_anybody(patch: Patch, hit: Hit) -> None:
-    def leader_resigned(self: Role, sender: int, ballot: Any, now_ns: int) -> None:
+    def on_leader_resigned(self: Role, sender: int, ballot: Any, now_ns: int) -> None:
         hit()
         self.timer.release(now_ns)
 
-    patch.setattr(Role, "leader_resigned", leader_resigned)
+    patch.setattr(Role, "on_leader_resigned", on_leader_resigned)
 
 
 def _no_pre_vote(patch: Patch, hit: Hit) -> None:
@@ -164,14 +164,14 @@ _accept = Acceptor.accept
 
 
 def _own_value_on_commit(patch: Patch, hit: Hit) -> None:
-    def known_under(self: Log, ballot: Any, chosen: int) -> int:
+    def find_last_chosen(self: Log, ballot: Any, chosen: int) -> int:
         hit()
         last = self.chosen
         while last < chosen and self.entry(last + 1) is not None:
             last += 1
         return last
 
-    patch.setattr(Log, "known_under", known_under)
+    patch.setattr(Log, "find_last_chosen", find_last_chosen)
 
 
 def _promise_forgotten(patch: Patch, hit: Hit) -> None:
@@ -179,7 +179,7 @@ def _promise_forgotten(patch: Patch, hit: Hit) -> None:
 
     def replayed(self: Acceptor, records: Any, snapshot: Any) -> Any:
         members = replay(self, records, snapshot)
-        accepted = [entry.ballot for _, entry in self.log.accepted_from(self.log.base + 1)]
+        accepted = [entry.ballot for _, entry in self.log.list_accepted_from(self.log.base + 1)]
         known = max(accepted, default=type(self.promised)(0, -1))
         if known < self.promised:
             hit()
@@ -190,9 +190,9 @@ def _promise_forgotten(patch: Patch, hit: Hit) -> None:
 
 
 def _older_ballots_by_count(patch: Patch, hit: Hit) -> None:
-    promise_from = Campaign.promise_from
+    promise_from = Campaign.on_promise
 
-    def must_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
+    def list_values_to_propose(self: Campaign, after: int) -> list[tuple[Any, int]]:
         found = _must_propose(self, after)
         for slot, entries in _seen.get(id(self), {}).items():
             if after < slot <= after + len(found) and 2 * (len(entries) + 1) > len(self._context.members):
@@ -214,8 +214,8 @@ def _older_ballots_by_count(patch: Patch, hit: Hit) -> None:
             _seen.setdefault(id(self), {}).setdefault(slot, []).append(entry)
 
     patch.setattr(Campaign, "__init__", started)
-    patch.setattr(Campaign, "promise_from", only_count)
-    patch.setattr(Campaign, "must_propose", must_propose)
+    patch.setattr(Campaign, "on_promise", only_count)
+    patch.setattr(Campaign, "list_values_to_propose", list_values_to_propose)
 
 
 def _learned_with_a_hole(patch: Patch, hit: Hit) -> None:
@@ -231,7 +231,7 @@ def _learned_with_a_hole(patch: Patch, hit: Hit) -> None:
 
 
 def _vote_of_the_silent(patch: Patch, hit: Hit) -> None:
-    heartbeat_seen = Replica._heartbeat_seen
+    heartbeat_seen = Replica._on_heartbeat_seen
 
     def seen(self: Replica, sender: int, message: Any, now_ns: int) -> None:
         heartbeat_seen(self, sender, message, now_ns)
@@ -240,10 +240,10 @@ def _vote_of_the_silent(patch: Patch, hit: Hit) -> None:
             hit()
             # Whoever is alive has surely taken what it was sent.
             for proposal in list(leadership._rounds):
-                leadership.accepted(sender, proposal.first, proposal.last)
+                leadership.on_accepted(sender, proposal.first, proposal.last)
             self._choose(now_ns)
 
-    patch.setattr(Replica, "_heartbeat_seen", seen)
+    patch.setattr(Replica, "_on_heartbeat_seen", seen)
 
 
 def _ballot_without_its_proposer(patch: Patch, hit: Hit) -> None:

@@ -33,7 +33,7 @@ def _noops_left_out(patch: Patch, hit: Hit) -> None:
 
 
 def _short_terms(patch: Patch, hit: Hit) -> None:
-    woken = Replica.woken
+    woken = Replica.on_timer
 
     def ended(self: Replica, now_ns: int, uniform: float) -> Any:
         if self.is_leader and now_ns // _TERM_NS > (now_ns - self._context.config.heartbeat) // _TERM_NS:
@@ -41,13 +41,13 @@ def _short_terms(patch: Patch, hit: Hit) -> None:
             return self.resign(now_ns)
         return woken(self, now_ns, uniform)
 
-    patch.setattr(Replica, "woken", ended)
+    patch.setattr(Replica, "on_timer", ended)
     # While heartbeats are left out nobody is woken.
     patch.setattr(HeartbeatElision, "start", lambda self, leader: False)
 
 
 def _rejected_and_kept(patch: Patch, hit: Hit) -> None:
-    accept = Follower.accept
+    accept = Follower.on_accept
 
     def kept(self: Follower, sender: int, message: Any, now_ns: int) -> None:
         acceptor = self._context.acceptor
@@ -61,7 +61,7 @@ def _rejected_and_kept(patch: Patch, hit: Hit) -> None:
             acceptor.promised = promised
         accept(self, sender, message, now_ns)
 
-    patch.setattr(Follower, "accept", kept)
+    patch.setattr(Follower, "on_accept", kept)
 
 
 def _epoch_without_its_proposer(patch: Patch, hit: Hit) -> None:

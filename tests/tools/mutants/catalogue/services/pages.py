@@ -89,7 +89,7 @@ def _restarted_routers_know_no_instances(patch: Patch, hit: Hit) -> None:
 
 
 def _requests_are_forgotten_with_their_router(patch: Patch, hit: Hit) -> None:
-    failed = ServiceCaller._failed
+    failed = ServiceCaller._on_error
 
     def silent(self: ServiceCaller, call: Any, address: str, error: CallError) -> None:
         if error.kind == "reset" and call.target == f"nuwa://cell/{ROUTERS}":
@@ -97,7 +97,7 @@ def _requests_are_forgotten_with_their_router(patch: Patch, hit: Hit) -> None:
         else:
             failed(self, call, address, error)
 
-    patch.setattr(ServiceCaller, "_failed", silent)
+    patch.setattr(ServiceCaller, "_on_error", silent)
 
 
 def _failed_request_stays_counted(patch: Patch, hit: Hit) -> None:

@@ -91,7 +91,7 @@ def _old_samples_are_evaluated(patch: Patch, hit: Hit) -> None:
 
 
 def _alarms_never_end(patch: Patch, hit: Hit) -> None:
-    conditions = _RuleAlarms._conditions
+    conditions = _RuleAlarms._update_conditions
 
     def holding(self: Any, scores: Any, now_ns: int) -> Any:
         holds, values, is_reported = conditions(self, scores, now_ns)
@@ -100,7 +100,7 @@ def _alarms_never_end(patch: Patch, hit: Hit) -> None:
             hit()
         return holds | fires, values, is_reported
 
-    patch.setattr(_RuleAlarms, "_conditions", holding)
+    patch.setattr(_RuleAlarms, "_update_conditions", holding)
 
 
 def _alarms_are_forgotten(patch: Patch, hit: Hit) -> None:
