@@ -237,7 +237,10 @@ def _too_much(resource: str, amount: int, maximum: int) -> str:
             f"a worker needs {format_gpus(amount)} of the model {model}, and a machine has {maximum / ONE_GPU:g} at most"
         )
     if resource in PHYSICAL:
-        text = f"a worker needs {format_rounded_size(amount)} of {resource}, and a machine offers {format_rounded_size(maximum)}"
+        text = (
+            f"a worker needs {format_rounded_size(amount)} of {resource}, and a machine offers "
+            f"{format_rounded_size(maximum)}"
+        )
         return f"{text} beside fuxi.resources.reserved_memory" if resource == MEMORY else text
     return f"a worker needs {amount} of {resource}, and a machine offers {maximum}: see fuxi.resources.virtual"
 

@@ -181,8 +181,8 @@ def problem_of_kinds(kinds: Sequence[MachineKind], racks: int | None, machines_p
     for kind in kinds:
         if (kind.per_rack or 0) > machines_per_rack:
             return (
-                f"a rack has room for {pluralize(machines_per_rack, 'machine')} (machines_per_rack), and {kind.name} wants "
-                f"{kind.per_rack} in each"
+                f"a rack has room for {pluralize(machines_per_rack, 'machine')} (machines_per_rack), and {kind.name} "
+                f"wants {kind.per_rack} in each"
             )
     own = sum(kind.racks or 0 for kind in kinds)
     shared = [kind for kind in kinds if kind.racks is None]

@@ -207,7 +207,10 @@ def problem_of_zones(cluster: ClusterConfig) -> str:
     if not names:
         return "there are no zones: write count, or add the column zone to cluster.machine_list"
     if count not in (None, len(names)):
-        return f"cluster.machine_list names {pluralize(len(names), 'zone')} ({', '.join(names)}), not {count}: leave count out"
+        return (
+            f"cluster.machine_list names {pluralize(len(names), 'zone')} ({', '.join(names)}), not {count}: leave count "
+            "out"
+        )
     if len(names) > cluster.racks:
         return (
             f"{pluralize(len(names), 'zone')} need as many racks, and there are {cluster.racks}: write more "

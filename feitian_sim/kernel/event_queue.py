@@ -1,11 +1,16 @@
 """Event queue (future event list) in two levels: buckets of time, of which only the nearest is sorted.
 
-Entries come out by (time, priority, insertion). Time and priority are one integer key. Insertion needs no number,
-because entries are appended to their bucket as they come and the sort is stable. Entries beyond the nearest bucket are
-appended unsorted. When a bucket's turn comes, it is sorted at once; entries that are added to it later are inserted by
-bisection. A timer that is cancelled before its bucket's turn is never sorted. The width of the buckets follows the
-number of their entries; it changes the speed and never the order. After R. Brown, Calendar queues, CACM 31(10), 1988,
-with Python's list sort in the place of linked lists.
+Entries come out by (time, priority, insertion). Time and priority are one integer key (:func:`key_at`).
+
+1. :meth:`EventQueue.push` appends an entry to the bucket of its time, unsorted. An entry for the nearest bucket,
+   ``ready``, is inserted by bisection.
+2. The simulation pops entries from the end of ``ready``.
+3. When ``ready`` is empty, :meth:`EventQueue.refill` sorts the next bucket into it. The sort is stable, so the order of
+   insertion needs no sequence number.
+4. :meth:`EventQueue.relax` drops cancelled timers, and adapts the width of the buckets to the number of their entries.
+   That changes the speed and never the order.
+
+After R. Brown, Calendar queues, CACM 31(10), 1988, with Python's list sort in the place of linked lists.
 """
 
 from __future__ import annotations
@@ -45,20 +50,6 @@ _MANY_STALE, _FEW_STALE = 64, 3
 _key = itemgetter(0)
 
 
-def key_at(time_ns: int, priority: int) -> int:
-    """Return the queue key for a time and priority; later times and higher priority numbers give smaller keys.
-
-    Priorities range from -1 (left over by a stopped run) to 6. The key of the normal priority is the cheapest to compute.
-    """
-    return _NORMAL - priority - (time_ns << _KEY_SHIFT)
-
-
-def time_of(key: int) -> int:
-    """Return the time in nanoseconds that a queue key encodes."""
-    # A priority adds between -5 and 2 to a key; this makes it 0 to 7, which the shift drops.
-    return (2 - key) >> _KEY_SHIFT
-
-
 class EventQueue:
     """A calendar queue of events; ``ready`` is the earliest time bucket, sorted with the next event last."""
 
@@ -87,13 +78,6 @@ class EventQueue:
         # Whether enough entries are cancelled to make removing them before sorting worthwhile.
         self._sift = False
         self._compact_at = _MIN_TO_COMPACT
-
-    def __len__(self) -> int:
-        return len(self.ready) + sum(map(len, self.buckets.values()))
-
-    def list_live(self) -> list[Entry]:
-        """Return the entries that are not cancelled, in no particular order."""
-        return [entry for entries in (self.ready, *self.buckets.values()) for entry in _drop_cancelled(entries)]
 
     def push(self, entry: Entry) -> None:
         """Add an entry."""
@@ -143,6 +127,8 @@ class EventQueue:
                 return True
         return False
 
+    # Inspecting and closing the queue
+
     def next_ns(self) -> int | None:
         """When the next entry is due; None when there is none."""
         ready = self.ready
@@ -152,6 +138,13 @@ class EventQueue:
                 return time_of(key)
             ready.pop()
         return None
+
+    def __len__(self) -> int:
+        return len(self.ready) + sum(map(len, self.buckets.values()))
+
+    def list_live(self) -> list[Entry]:
+        """Return the entries that are not cancelled, in no particular order."""
+        return [entry for entries in (self.ready, *self.buckets.values()) for entry in _drop_cancelled(entries)]
 
     def suppress_scheduling(self, is_suppressed: bool) -> None:
         """Turn scheduling suppression on or off.
@@ -163,6 +156,8 @@ class EventQueue:
             self._open_horizon, self.horizon = self.horizon, float("-inf")
         else:
             self.horizon = self._open_horizon
+
+    # Tuning, which never changes the order
 
     def relax(self, taken: int, stale: int) -> None:
         """Purge cancelled entries and retune the bucket width when needed.
@@ -233,6 +228,20 @@ class EventQueue:
     def _reorder(self) -> None:
         self._order = [-number for number in self.buckets]
         heapify(self._order)
+
+
+def key_at(time_ns: int, priority: int) -> int:
+    """Return the queue key for a time and priority; later times and higher priority numbers give smaller keys.
+
+    Priorities range from -1 (left over by a stopped run) to 6. The key of the normal priority is the cheapest to compute.
+    """
+    return _NORMAL - priority - (time_ns << _KEY_SHIFT)
+
+
+def time_of(key: int) -> int:
+    """Return the time in nanoseconds that a queue key encodes."""
+    # A priority adds between -5 and 2 to a key; this makes it 0 to 7, which the shift drops.
+    return (2 - key) >> _KEY_SHIFT
 
 
 def _drop_cancelled(entries: list[Entry]) -> list[Entry]:

@@ -1,9 +1,12 @@
 """Owners: each is one simulated operating-system process, whose activity ends all at once (design rule 4).
 
-Timers and SimPy processes belong to an owner. After :meth:`Owner.kill` no timer fires. It ends the generators (their
-``finally`` blocks run, but nothing that they schedule or send has an effect), releases the SimPy requests that they
-held, and then calls the callbacks registered with :meth:`Owner.on_death`, by which the hardware frees the owner's
-resources.
+Callbacks, timers and SimPy processes belong to an owner. :meth:`Owner.run` calls a callback if the owner runs, defers it
+if the owner is paused, and drops it if the owner is dead. A crash is :meth:`Owner.kill`:
+
+1. The owner is marked as dead, so none of its callbacks and timers runs any more.
+2. Its generators are closed. Their ``finally`` blocks run, but nothing that they schedule or send has an effect.
+3. The SimPy requests that the generators held are released.
+4. The callbacks registered with :meth:`Owner.on_death` run. By these the hardware frees the owner's resources.
 """
 
 from __future__ import annotations
@@ -68,41 +71,13 @@ class Owner:
         #: The process of which this is a part; None for a process.
         self.whole: Owner | None = None
 
-    def __repr__(self) -> str:
-        return f"<Owner {self.name} {'alive' if self.alive else 'dead'}>"
-
-    def part(self, name: str) -> Owner:
-        """Create a part: a child owner that is paused, resumed and killed together with this process.
-
-        The child may also be killed earlier. A child that was paused separately stays paused when the process resumes.
-        """
-        part = Owner(self._sim, name)
-        part.whole = self.whole or self
+    def run(self, callback: Callable[..., object], *args: Any) -> None:
+        """Call ``callback(*args)`` as this process; the call is deferred while paused, and dropped if dead."""
         if self.alive:
-            self._parts[part] = None
-            self.on_death(part.kill)
-            part.on_death(partial(self._forget, part))
-            if self.deferred is not None:
-                part.pause()
-                self._sleeping.append(part)
-        else:
-            part.kill()
-        return part
-
-    def _forget(self, part: Owner) -> None:
-        self._parts.pop(part, None)
-        self.forget_death(part.kill)
-
-    def hand_over(self, part: Owner, to: Owner) -> None:
-        """Move a child owner, with all its activity, to another process. Its pause state is unchanged."""
-        self._forget(part)
-        part.whole = to.whole or to
-        if to.alive:
-            to._parts[part] = None
-            to.on_death(part.kill)
-            part.on_death(partial(to._forget, part))
-        else:
-            part.kill()
+            if self.deferred is None:
+                callback(*args)
+            else:
+                self.deferred.append((callback, args))
 
     def call_later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
         """As :meth:`Simulation.call_later`, but the callback is dropped if the owner is dead by then."""
@@ -115,13 +90,45 @@ class Owner:
             return Timer(None, (), self)
         return self._sim.timer(delay_ns, callback, *args, owner=self)
 
-    def run(self, callback: Callable[..., object], *args: Any) -> None:
-        """Call ``callback(*args)`` as this process; the call is deferred while paused, and dropped if dead."""
+    # Crashing
+
+    def kill(self) -> None:
+        """End all activity at once. Killing twice does no harm."""
+        if not self.alive:
+            return
+        self.alive = False
+        self.deferred = None
+        self._end_processes()
+        for claim in self._claims:
+            _free(claim)
+        self._claims.clear()
+        deaths, self._deaths = list(self._deaths), {}
+        for callback in deaths:
+            callback()
+
+    def on_death(self, callback: Callable[[], object]) -> None:
+        """Call ``callback()`` once when the owner is killed, in order of registration; at once if it is dead."""
         if self.alive:
-            if self.deferred is None:
-                callback(*args)
-            else:
-                self.deferred.append((callback, args))
+            self._deaths[callback] = None
+        else:
+            callback()
+
+    def forget_death(self, callback: Callable[[], object]) -> None:
+        """Cancel an :meth:`on_death` that is no longer needed."""
+        self._deaths.pop(callback, None)
+
+    def _end_processes(self) -> None:
+        sim = self._sim
+        processes, self._processes = self._processes, []
+        was_suppressed = sim.suppress_scheduling(True)
+        try:
+            for process in processes:
+                if process is not sim.active_process:
+                    _end(process)
+        finally:
+            sim.suppress_scheduling(was_suppressed)
+
+    # Pausing
 
     def pause(self) -> None:
         """Pause as on SIGSTOP: callbacks that fall due from now on are deferred. Pausing twice does no harm."""
@@ -162,6 +169,8 @@ class Owner:
         """Whether the process is paused."""
         return self.deferred is not None
 
+    # SimPy processes
+
     def process(self, generator: ProcessGenerator) -> simpy.Process | None:
         """Run a SimPy process that dies with the owner; if the owner is dead, returns None and runs nothing."""
         if not self.alive:
@@ -172,42 +181,6 @@ class Owner:
             self._max_processes = 2 * len(self._processes) + _ENDED_PROCESSES
         self._processes.append(process)
         return process
-
-    def on_death(self, callback: Callable[[], object]) -> None:
-        """Call ``callback()`` once when the owner is killed, in order of registration; at once if it is dead."""
-        if self.alive:
-            self._deaths[callback] = None
-        else:
-            callback()
-
-    def forget_death(self, callback: Callable[[], object]) -> None:
-        """Cancel an :meth:`on_death` that is no longer needed."""
-        self._deaths.pop(callback, None)
-
-    def kill(self) -> None:
-        """End all activity at once. Killing twice does no harm."""
-        if not self.alive:
-            return
-        self.alive = False
-        self.deferred = None
-        self._end_processes()
-        for claim in self._claims:
-            _free(claim)
-        self._claims.clear()
-        deaths, self._deaths = list(self._deaths), {}
-        for callback in deaths:
-            callback()
-
-    def _end_processes(self) -> None:
-        sim = self._sim
-        processes, self._processes = self._processes, []
-        was_suppressed = sim.suppress_scheduling(True)
-        try:
-            for process in processes:
-                if process is not sim.active_process:
-                    _end(process)
-        finally:
-            sim.suppress_scheduling(was_suppressed)
 
     def _drive(self, generator: ProcessGenerator) -> ProcessGenerator:
         """Drive ``generator``, record the resources that it requests, and end it if its owner died while it ran."""
@@ -259,6 +232,44 @@ class Owner:
             if isinstance(part, (Put, Get)):
                 self._claims = [claim for claim in self._claims if _is_outstanding(claim)]
                 self._claims.append(part)
+
+    # Parts of a process
+
+    def part(self, name: str) -> Owner:
+        """Create a part: a child owner that is paused, resumed and killed together with this process.
+
+        The child may also be killed earlier. A child that was paused separately stays paused when the process resumes.
+        """
+        part = Owner(self._sim, name)
+        part.whole = self.whole or self
+        if self.alive:
+            self._parts[part] = None
+            self.on_death(part.kill)
+            part.on_death(partial(self._forget, part))
+            if self.deferred is not None:
+                part.pause()
+                self._sleeping.append(part)
+        else:
+            part.kill()
+        return part
+
+    def hand_over(self, part: Owner, to: Owner) -> None:
+        """Move a child owner, with all its activity, to another process. Its pause state is unchanged."""
+        self._forget(part)
+        part.whole = to.whole or to
+        if to.alive:
+            to._parts[part] = None
+            to.on_death(part.kill)
+            part.on_death(partial(to._forget, part))
+        else:
+            part.kill()
+
+    def _forget(self, part: Owner) -> None:
+        self._parts.pop(part, None)
+        self.forget_death(part.kill)
+
+    def __repr__(self) -> str:
+        return f"<Owner {self.name} {'alive' if self.alive else 'dead'}>"
 
 
 @cache

@@ -1,8 +1,16 @@
 """The simulation: one clock and one event queue, on which SimPy processes and plain callbacks run together.
 
-:class:`Simulation` is a ``simpy.Environment`` whose time is integer nanoseconds. Models call
-:meth:`Simulation.call_later`, which is several times cheaper than a process. Code that waits is written as a SimPy
-process. Events at one instant run by (time, priority, insertion), as in SimPy.
+The algorithm is next-event time advance (Law, Simulation Modeling and Analysis, sec. 1.3):
+
+1. A model schedules a callback (:meth:`Simulation.call_later`), a timer that it can cancel (:meth:`Simulation.timer`), or
+   a SimPy event. Each becomes one entry of the queue (:mod:`.event_queue`).
+2. :meth:`Simulation.run` takes the first entry by (time, priority, insertion), which is also SimPy's order.
+3. The clock jumps to the time of that entry. Time is integer nanoseconds, and stands still while the entry runs.
+4. The entry runs. It may schedule more entries, and publish facts (:meth:`Simulation.emit`).
+5. Steps 2 to 4 repeat until the queue is empty or the end is reached.
+
+:class:`Simulation` is a ``simpy.Environment``. SimPy provides processes, events and resources, for code that waits. This
+module replaces SimPy's queue and event loop, and adds plain callbacks, which are several times cheaper than a process.
 """
 
 from __future__ import annotations
@@ -145,26 +153,108 @@ class Simulation(simpy.Environment):
             recorder.attach(self)
         self._note = self._build_event_hook()
 
-    @property
-    def _now(self) -> int:
-        return self.now
+    # The event loop
 
-    @_now.setter
-    def _now(self, time_ns: int) -> None:
-        # Called by SimPy's constructor with the start time.
-        self.now = time_ns
-        self._base = -(time_ns << 3)
+    def run(self, until: Any = None) -> Any:
+        """Process events until the queue is empty or ``until``, a time or an event, is reached.
 
-    @contextmanager
-    def activate(self) -> Iterator[None]:
-        """Make this the simulation whose components are created, and in which plug-ins record their metrics."""
-        token = ACTIVE_SIMULATION.set(self)
+        For an event, its value is returned. Behaves like SimPy's ``run``, but without a method call per event. Raises
+        ValueError for a time in the past.
+        """
+        if until is not None:
+            if not isinstance(until, Event):
+                until = self._schedule_end(_to_integer_ns(until))
+            elif until.callbacks is None:
+                return until.value
+            until.callbacks.append(StopSimulation.callback)
         try:
-            yield
-        finally:
-            ACTIVE_SIMULATION.reset(token)
+            with reduce_gc(), self.activate():
+                self._run_events(-1)
+        except StopSimulation as stop:
+            return stop.args[0]
+        if until is not None:
+            raise RuntimeError(f"no event is left, and {until} was not triggered")
+        return None
 
-    # --- time -------------------------------------------------------------------------------------
+    def _run_events(self, maximum: int) -> None:
+        """Run ``maximum`` events, or all if it is negative: take the next entry, advance the clock, and call the entry.
+
+        The three kinds of entry are handled inline, because a function call for each event would dominate its cost.
+        """
+        events = self._events
+        pop = events.ready.pop
+        refill = events.refill
+        note = self._note
+        instant_ns = -1
+        events_at_instant = 0
+        while maximum:
+            if self.event_count > self.event_budget:
+                budget = int(self.event_budget)
+                self.event_budget = math.inf
+                self.trace(EventBudgetExceeded, budget)
+            batch = _BATCH if maximum < 0 else min(maximum, _BATCH)
+            taken = skipped = 0
+            try:
+                for taken in range(1, batch + 1):  # noqa: B007  (read in the finally block)
+                    try:
+                        key, callback, args = pop()
+                    except IndexError:
+                        if not refill():
+                            skipped += 1
+                            return
+                        key, callback, args = pop()
+                    # A plain callback.
+                    if args is not None:
+                        self._base = key
+                        self.now = (-key) >> 3
+                        if note is not None:
+                            note(callback, args)
+                        if args:
+                            callback(*args)
+                        else:
+                            callback()
+                        continue
+                    # A timer, which is skipped if it was cancelled or its owner has died.
+                    if callback.__class__ is Timer:
+                        if not callback.active:
+                            skipped += 1
+                            continue
+                        key = (key + _PRIORITY_OFFSET) & _TIME_MASK
+                        self._base = key
+                        self.now = (-key) >> 3
+                        if note is not None:
+                            note(callback, None)
+                        callback.call()
+                        continue
+                    # A SimPy event, which resumes the processes that wait for it.
+                    key = (key + _PRIORITY_OFFSET) & _TIME_MASK
+                    self._base = key
+                    self.now = (-key) >> 3
+                    if note is not None:
+                        note(callback, None)
+                    callbacks = callback.callbacks
+                    callback.callbacks = None
+                    for waiter in callbacks:
+                        waiter(callback)
+                    if not callback._ok and not hasattr(callback, "_defused"):
+                        _raise_unhandled(callback)
+            except StopSimulation:
+                if args is None:
+                    self._requeue_callbacks(callback, callbacks, waiter)
+                raise
+            finally:
+                self.event_count += taken - skipped
+                # Also when the run stops here: a run that stops for each sample hardly ever ends a batch.
+                events.relax(taken, skipped)
+            events_at_instant = events_at_instant + taken - skipped if self.now == instant_ns else 0
+            instant_ns = self.now
+            if events_at_instant >= _MANY_AT_AN_INSTANT:
+                self._report_livelock(events_at_instant, callback, args)
+            if maximum > 0:
+                # A cancelled timer does not count as an event.
+                maximum -= taken - skipped
+
+    # Scheduling
 
     def call_later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
         """Call ``callback(*args)`` after ``delay_ns`` nanoseconds. Use :meth:`timer` for a call that may be cancelled.
@@ -192,16 +282,16 @@ class Simulation(simpy.Environment):
         except KeyError:
             events.open((key, callback, args))
 
+    def call_at(self, time_ns: int, callback: Callable[..., object], *args: Any) -> None:
+        """Call ``callback(*args)`` at ``time_ns``. Raises ValueError for a time that has passed."""
+        self.call_later(time_ns - self.now, callback, *args)
+
     def call_with_priority(self, priority: int, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
         """As :meth:`call_later`, but ``priority`` orders simultaneous events (0 to 6; lower first; usually 1)."""
         if delay_ns < 0:
             raise _build_negative_delay_error(delay_ns)
         # As a timer, because an entry with arguments always has normal priority.
         self.schedule(Timer(callback, args, None), EventPriority(priority), delay_ns)
-
-    def call_at(self, time_ns: int, callback: Callable[..., object], *args: Any) -> None:
-        """Call ``callback(*args)`` at ``time_ns``. Raises ValueError for a time that has passed."""
-        self.call_later(time_ns - self.now, callback, *args)
 
     def timer(self, delay_ns: int, callback: Callable[..., object], *args: Any, owner: Owner | None = None) -> Timer:
         """As :meth:`call_later`, but the returned timer can be cancelled, and is cancelled when the owner dies."""
@@ -224,24 +314,6 @@ class Simulation(simpy.Environment):
         except KeyError:
             events.open((key, timer, None))
         return timer
-
-    def get_injected_delay_ns(self, point: str, machine: str, due_ns: int) -> int:
-        """How much later than ``due_ns`` a sync, reply or timer of this machine ends, by :attr:`delays`."""
-        delay = self.delays.get((point, machine))
-        return delay(due_ns) if delay else 0
-
-    @property
-    def is_suppressed(self) -> bool:
-        """Whether scheduling is suppressed, because the generators of a dead owner are being closed."""
-        return self._is_suppressed
-
-    def suppress_scheduling(self, is_suppressed: bool) -> bool:
-        """Suppress all scheduling from now on, or allow it again; returns the previous setting."""
-        before, self._is_suppressed = self._is_suppressed, is_suppressed
-        if is_suppressed != before:
-            self._events.suppress_scheduling(is_suppressed)
-            self._is_plain = not (is_suppressed or self._drawn_ties)
-        return before
 
     def schedule(self, event: Event | Timer, priority: EventPriority = NORMAL, delay: float = 0) -> None:
         """Queue a SimPy event or a timer. Delays are integer nanoseconds; raises TypeError for a fraction."""
@@ -288,155 +360,21 @@ class Simulation(simpy.Environment):
             events.open((key, event, None))
         return event
 
-    def count_scheduled(self, exclude: Owner) -> int:
-        """Return the number of scheduled timers, callbacks and SimPy events. It scans the queue.
+    def get_injected_delay_ns(self, point: str, machine: str, due_ns: int) -> int:
+        """How much later than ``due_ns`` a sync, reply or timer of this machine ends, by :attr:`delays`."""
+        delay = self.delays.get((point, machine))
+        return delay(due_ns) if delay else 0
 
-        Those of dead owners and of the owner ``exclude`` are left out.
-        """
-        owners = (
-            target.owner if isinstance(target, Timer) else getattr(target, "__self__", None)
-            for _, target, _ in self._events.list_live()
-        )
-        return sum(not isinstance(owner, Owner) or (owner.alive and owner is not exclude) for owner in owners)
+    # Facts and random streams
 
-    def peek(self) -> float:
-        """Time of the next event; infinity when there is none."""
-        next_ns = self._events.next_ns()
-        return float("inf") if next_ns is None else next_ns
+    def emit(self, item: Fact) -> None:
+        """Publish a fact at the current simulated time."""
+        self.facts.emit_at(self.now, item)
 
-    def step(self) -> None:
-        """Process the next event. Raises ``simpy.core.EmptySchedule`` when there is none."""
-        if self._events.next_ns() is None:
-            raise EmptySchedule
-        self._process(1)
-
-    def run(self, until: Any = None) -> Any:
-        """Process events until the queue is empty or ``until``, a time or an event, is reached.
-
-        For an event, its value is returned. Behaves like SimPy's ``run``, but without a method call per event. Raises
-        ValueError for a time in the past.
-        """
-        if until is not None:
-            if not isinstance(until, Event):
-                until = self._schedule_end(_to_integer_ns(until))
-            elif until.callbacks is None:
-                return until.value
-            until.callbacks.append(StopSimulation.callback)
-        try:
-            with reduce_gc(), self.activate():
-                self._process(-1)
-        except StopSimulation as stop:
-            return stop.args[0]
-        if until is not None:
-            raise RuntimeError(f"no event is left, and {until} was not triggered")
-        return None
-
-    def _schedule_end(self, time_ns: int) -> Event:
-        if time_ns <= self.now:
-            raise ValueError(f"until ({time_ns}) must be later than the present instant ({self.now})")
-        end = Event(self)
-        end._ok = True
-        end._value = None
-        self.schedule(end, URGENT, time_ns - self.now)
-        return end
-
-    def _process(self, maximum: int) -> None:
-        """Process ``maximum`` events (all when negative)."""
-        events = self._events
-        pop, refill, note = events.ready.pop, events.refill, self._note
-        instant_ns, at_instant = -1, 0
-        while maximum:
-            if self.event_count > self.event_budget:
-                budget, self.event_budget = int(self.event_budget), math.inf
-                self.trace(EventBudgetExceeded, budget)
-            batch = _BATCH if maximum < 0 else min(maximum, _BATCH)
-            taken = skipped = 0
-            try:
-                for taken in range(1, batch + 1):  # noqa: B007  (read in the finally block)
-                    try:
-                        key, callback, args = pop()
-                    except IndexError:
-                        if not refill():
-                            skipped += 1
-                            return
-                        key, callback, args = pop()
-                    if args is not None:
-                        self._base = key
-                        self.now = (-key) >> 3
-                        if note is not None:
-                            note(callback, args)
-                        if args:
-                            callback(*args)
-                        else:
-                            callback()
-                        continue
-                    if callback.__class__ is Timer:
-                        if not callback.active:
-                            skipped += 1
-                            continue
-                        key = (key + _PRIORITY_OFFSET) & _TIME_MASK
-                        self._base = key
-                        self.now = (-key) >> 3
-                        if note is not None:
-                            note(callback, None)
-                        callback.call()
-                        continue
-                    key = (key + _PRIORITY_OFFSET) & _TIME_MASK
-                    self._base = key
-                    self.now = (-key) >> 3
-                    if note is not None:
-                        note(callback, None)
-                    callbacks = callback.callbacks
-                    callback.callbacks = None
-                    for waiting in callbacks:
-                        waiting(callback)
-                    if not callback._ok and not hasattr(callback, "_defused"):
-                        _raise_unhandled(callback)
-            except StopSimulation:
-                if args is None:
-                    self._requeue_callbacks(callback, callbacks, waiting)
-                raise
-            finally:
-                self.event_count += taken - skipped
-                # Also when the run stops here: a run that stops for each sample hardly ever ends a batch.
-                events.relax(taken, skipped)
-            instant_ns, at_instant = self.now, at_instant + taken - skipped if self.now == instant_ns else 0
-            if at_instant >= _MANY_AT_AN_INSTANT:
-                self._report_livelock(at_instant, callback, args)
-            if maximum > 0:
-                # A cancelled timer does not count as an event.
-                maximum -= taken - skipped
-
-    def _report_livelock(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
-        """Report how many events ran without time advancing. Raises ScenarioError at the limit."""
-        self.trace(TimeStalled, events)
-        if events >= self.max_events_per_instant:
-            # A timer or an event that has run no longer has its callbacks.
-            last = f", the last in {event_name(callback, args).handler}" if args is not None else ""
-            raise ScenarioError(
-                f"simulated time stands still at {format_duration(self.now)}: {events:,} events have run at this instant"
-                f"{last}. Something repeats without a delay: look for a pause, latency or cost of 0s, or a very high rate"
-            )
-
-    def _requeue_callbacks(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
-        """Requeue the callbacks of ``event`` that follow ``stopper``, to run first when the simulation resumes."""
-        event.callbacks = callbacks[callbacks.index(stopper) + 1 :]
-        self.schedule(event, EventPriority(-1))
-
-    def run_until(self, time_ns: int) -> None:
-        """Run until ``time_ns`` and advance the clock to it even if no events are left, unless the run has ended."""
-        if time_ns > self.now and not self.ended_because:
-            self.run(until=time_ns)
-
-    def end(self, reason: str) -> None:
-        """End the run after the events at the current time; ``reason`` is shown to the user."""
-        self.ended_because = reason
-        end = Event(self)
-        end._ok, end._value = True, None
-        end.callbacks.append(StopSimulation.callback)
-        self.schedule(end, EventPriority(LATE))
-
-    # --- random streams, owners, facts ------------------------------------------------------------
+    def trace(self, fact_class: Callable[_Fields, Fact], *args: _Fields.args, **fields: _Fields.kwargs) -> None:
+        """Publish a fact of this class, built only if it has a subscriber. In hot paths check ``facts.wants``."""
+        if self.facts.wants(fact_class):  # type: ignore[arg-type]
+            self.emit(fact_class(*args, **fields))
 
     def stream(self, name: str, entity: str = "", purpose: str = "") -> Stream:
         """Return the random stream for this name, entity and purpose; repeated calls return the same object."""
@@ -455,20 +393,107 @@ class Simulation(simpy.Environment):
         """Return 16 random bytes determined by name, entity and purpose, for keys and challenges."""
         return _derive_secret(*self._secrets_of, name, entity, purpose)
 
+    # Processes that can crash (:mod:`.owner`)
+
     def owner(self, name: str) -> Owner:
         """Create an owner, a simulated process whose timers and SimPy processes end when it is killed."""
         return Owner(self, name)
 
-    def emit(self, item: Fact) -> None:
-        """Publish a fact at the current simulated time."""
-        self.facts.emit_at(self.now, item)
+    @property
+    def is_suppressed(self) -> bool:
+        """Whether scheduling is suppressed, because the generators of a dead owner are being closed."""
+        return self._is_suppressed
 
-    def trace(self, fact_class: Callable[_Fields, Fact], *args: _Fields.args, **fields: _Fields.kwargs) -> None:
-        """Publish a fact of this class, built only if it has a subscriber. In hot paths check ``facts.wants``."""
-        if self.facts.wants(fact_class):  # type: ignore[arg-type]
-            self.emit(fact_class(*args, **fields))
+    def suppress_scheduling(self, is_suppressed: bool) -> bool:
+        """Suppress all scheduling from now on, or allow it again; returns the previous setting."""
+        before, self._is_suppressed = self._is_suppressed, is_suppressed
+        if is_suppressed != before:
+            self._events.suppress_scheduling(is_suppressed)
+            self._is_plain = not (is_suppressed or self._drawn_ties)
+        return before
 
-    # --- causes: these do nothing in a run that does not record them (:mod:`.tracing.causes`) ----------------
+    def count_scheduled(self, exclude: Owner) -> int:
+        """Return the number of scheduled timers, callbacks and SimPy events. It scans the queue.
+
+        Those of dead owners and of the owner ``exclude`` are left out.
+        """
+        owners = (
+            target.owner if isinstance(target, Timer) else getattr(target, "__self__", None)
+            for _, target, _ in self._events.list_live()
+        )
+        return sum(not isinstance(owner, Owner) or (owner.alive and owner is not exclude) for owner in owners)
+
+    # Starting, stepping and ending a run
+
+    @contextmanager
+    def activate(self) -> Iterator[None]:
+        """Make this the simulation whose components are created, and in which plug-ins record their metrics."""
+        token = ACTIVE_SIMULATION.set(self)
+        try:
+            yield
+        finally:
+            ACTIVE_SIMULATION.reset(token)
+
+    def run_until(self, time_ns: int) -> None:
+        """Run until ``time_ns`` and advance the clock to it even if no events are left, unless the run has ended."""
+        if time_ns > self.now and not self.ended_because:
+            self.run(until=time_ns)
+
+    def step(self) -> None:
+        """Process the next event. Raises ``simpy.core.EmptySchedule`` when there is none."""
+        if self._events.next_ns() is None:
+            raise EmptySchedule
+        self._run_events(1)
+
+    def peek(self) -> float:
+        """Time of the next event; infinity when there is none."""
+        next_ns = self._events.next_ns()
+        return float("inf") if next_ns is None else next_ns
+
+    def end(self, reason: str) -> None:
+        """End the run after the events at the current time; ``reason`` is shown to the user."""
+        self.ended_because = reason
+        end = Event(self)
+        end._ok, end._value = True, None
+        end.callbacks.append(StopSimulation.callback)
+        self.schedule(end, EventPriority(LATE))
+
+    def _schedule_end(self, time_ns: int) -> Event:
+        if time_ns <= self.now:
+            raise ValueError(f"until ({time_ns}) must be later than the present instant ({self.now})")
+        end = Event(self)
+        end._ok = True
+        end._value = None
+        self.schedule(end, URGENT, time_ns - self.now)
+        return end
+
+    def _requeue_callbacks(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
+        """Requeue the callbacks of ``event`` that follow ``stopper``, to run first when the simulation resumes."""
+        event.callbacks = callbacks[callbacks.index(stopper) + 1 :]
+        self.schedule(event, EventPriority(-1))
+
+    def _report_livelock(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
+        """Report how many events ran without time advancing. Raises ScenarioError at the limit."""
+        self.trace(TimeStalled, events)
+        if events >= self.max_events_per_instant:
+            # A timer or an event that has run no longer has its callbacks.
+            last = f", the last in {event_name(callback, args).handler}" if args is not None else ""
+            raise ScenarioError(
+                f"simulated time stands still at {format_duration(self.now)}: {events:,} events have run at this instant"
+                f"{last}. Something repeats without a delay: look for a pause, latency or cost of 0s, or a very high rate"
+            )
+
+    @property
+    def _now(self) -> int:
+        return self.now
+
+    @_now.setter
+    def _now(self, time_ns: int) -> None:
+        # Called by SimPy's constructor with the start time.
+        self.now = time_ns
+        self._base = -(time_ns << 3)
+
+    # Causes: these methods do nothing in a run that does not record causes (:mod:`.tracing.causes`)
 
     def continuation(self, callback: C) -> C:
         """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""
@@ -492,7 +517,7 @@ class Simulation(simpy.Environment):
     def needs(self, state: str) -> None:
         """Record the condition ``state`` as a prerequisite for the rest of the current event."""
 
-    # --- hashes -----------------------------------------------------------------------------------
+    # The hash and the trace of events
 
     def event_digest(self) -> str:
         """Hex digest over every event in order; empty when the simulation was made without ``event_hash``."""
@@ -504,11 +529,11 @@ class Simulation(simpy.Environment):
         if len(notes) < 2:
             return notes[0] if notes else None
 
-        def both(what: Any, args: tuple[Any, ...] | None) -> None:
+        def notify_all(what: Any, args: tuple[Any, ...] | None) -> None:
             for note in notes:
                 note(what, args)
 
-        return both
+        return notify_all
 
 
 @lru_cache(1 << 14)

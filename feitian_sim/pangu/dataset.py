@@ -198,8 +198,9 @@ def explain_overfull(view: ClusterView, config: PanguConfig, server: str = "") -
     capacity_bytes = int(view.capacity_bytes[view.alive].sum())
     where = f" on {server}" if server else " where the placement needs room" if raw_bytes <= capacity_bytes else ""
     return (
-        f"{DISKS_FULL}{where}: pangu.dataset takes {format_rounded_size(raw_bytes)} as {config.scheme.name}, and the cluster "
-        f"starts with {format_rounded_size(capacity_bytes)}; store less, add machines, or raise cluster.machine.disk.capacity"
+        f"{DISKS_FULL}{where}: pangu.dataset takes {format_rounded_size(raw_bytes)} as {config.scheme.name}, and the "
+        f"cluster starts with {format_rounded_size(capacity_bytes)}; store less, add machines, or raise "
+        "cluster.machine.disk.capacity"
     )
 
 

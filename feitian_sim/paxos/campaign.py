@@ -1,9 +1,15 @@
 """A campaign (leader election): a member tries to become the leader, by a pre-vote and then Paxos phase 1.
 
-The pre-vote (Ongaro's thesis, 2014, sec. 9.6) checks whether the members would promise the ballot, without changing their
-state. So a member that can send but not receive repeats the pre-vote forever and deposes no leader. If a quorum agrees,
-the member requests the promises. Each promise contains the values that its sender has accepted. For each slot the new
-leader must take the value with the highest ballot. With ``pre_vote`` off, a campaign starts with the promises.
+1. The member asks whether the others would promise its ballot (:meth:`Campaign.start`). This pre-vote changes no state,
+   so a member that can send but not receive repeats it forever and deposes no leader.
+2. If a quorum agrees, the member promises the ballot itself, and then requests the promises of the others.
+3. Each promise contains the values that its sender has accepted. For each slot the member keeps the value with the
+   highest ballot (:meth:`Campaign.on_promise`).
+4. With the promises of a quorum the member is the leader. It must first propose those values again
+   (:meth:`Campaign.list_values_to_propose`).
+
+With ``pre_vote`` off, a campaign starts at step 2. Sources: Lamport, Paxos Made Simple, 2001, sec. 2.2 and 3; for the
+pre-vote, Ongaro's thesis, 2014, sec. 9.6.
 """
 
 from __future__ import annotations
@@ -31,16 +37,6 @@ class Campaign:
         self.promised = 0
         self._accepted: dict[int, Entry] = {}
         self._own_record = 0
-
-    @classmethod
-    def create_won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
-        """Return a campaign that is already won, for the initial leader that a Paxos group starts with."""
-        campaign = cls(context)
-        campaign.ballot = ballot
-        campaign.preparing = True
-        for member in context.members:
-            campaign.promised |= 1 << member
-        return campaign
 
     def start(self) -> None:
         """Send the pre-vote to the other members, or start phase 1 if none is needed."""
@@ -76,12 +72,6 @@ class Campaign:
             # The own promise must be durable first: otherwise the same ballot could be used again after a crash.
             context.send_durable(member, Prepare(self.ballot, self.first))
 
-    def request_again(self) -> None:
-        """After a membership change, resend the prepare to the members that have not promised."""
-        for member in self._context.others:
-            if not self.promised >> member & 1:
-                self._context.send(member, Prepare(self.ballot, self._context.acceptor.log.chosen + 1))
-
     def on_promise(self, member: int, entries: tuple[tuple[int, Entry], ...]) -> None:
         """Count the promise of ``member``, and merge the accepted ``entries`` that it reports."""
         self.promised |= 1 << member
@@ -92,11 +82,6 @@ class Campaign:
         if self.preparing and self._context.durable >= self._own_record:
             self.promised |= 1 << self._context.me
 
-    @property
-    def is_won(self) -> bool:
-        """Whether a quorum has promised this campaign's ballot."""
-        return self.preparing and self._context.phase1[self.promised]
-
     def _keep_highest_ballots(self, entries: tuple[tuple[int, Entry], ...]) -> None:
         for slot, entry in entries:
             present = self._accepted.get(slot)
@@ -106,6 +91,11 @@ class Campaign:
             if present is None or entry.ballot > present.ballot:
                 self._accepted[slot] = entry
 
+    @property
+    def is_won(self) -> bool:
+        """Whether a quorum has promised this campaign's ballot."""
+        return self.preparing and self._context.phase1[self.promised]
+
     def list_values_to_propose(self, after: int) -> list[tuple[Any, int]]:
         """The values to propose for the slots above ``after``, in order: accepted values, and no-ops in the holes."""
         last = max(self._accepted, default=after)
@@ -114,3 +104,19 @@ class Campaign:
             entry = self._accepted.get(slot)
             found.append((NOOP, 0) if entry is None else (entry.value, entry.size_bytes))
         return found
+
+    def request_again(self) -> None:
+        """After a membership change, resend the prepare to the members that have not promised."""
+        for member in self._context.others:
+            if not self.promised >> member & 1:
+                self._context.send(member, Prepare(self.ballot, self._context.acceptor.log.chosen + 1))
+
+    @classmethod
+    def create_won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
+        """Return a campaign that is already won, for the initial leader that a Paxos group starts with."""
+        campaign = cls(context)
+        campaign.ballot = ballot
+        campaign.preparing = True
+        for member in context.members:
+            campaign.promised |= 1 << member
+        return campaign

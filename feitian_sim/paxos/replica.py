@@ -1,8 +1,8 @@
 """A replica: one member of a replicated log, as a pure state machine that turns inputs into effects.
 
 The caller passes in the time on the member's own clock, and passes the random number for an election to
-:meth:`Replica.on_timer` and :meth:`Replica.redraw_timeout`. State that must survive a crash is written as journal records.
-A message that depends on a record is not sent until that record is durable (:mod:`.effects`).
+:meth:`Replica.on_timer` and :meth:`Replica.redraw_timeout`. State that must survive a crash is written as journal
+records. A message that depends on a record is not sent until that record is durable (:mod:`.effects`).
 """
 
 from __future__ import annotations

@@ -1,7 +1,13 @@
 """Per-machine monitoring agent (S2), which sends metric samples and events to subscribers.
 
-The agent registers with the master, and again after each failover; the reply lists all subscriptions. For each
-subscription, it sends one message of samples per period (:mod:`.feeds`, :mod:`.rounds`).
+1. The agent registers with the master, and again after each failover. The reply lists all subscriptions, and the agent
+   keeps one feed for each (:meth:`AgentServer.take`).
+2. Once in each sampling interval (:mod:`.rounds`), it reads each subscribed metric from its machine's Inspector
+   (:meth:`AgentServer.read`).
+3. Each feed aggregates the readings of its period into one numbered message of samples (:mod:`.feeds`).
+4. The agent sends that message straight to the subscriber, and does not wait for an answer: lost samples stay lost.
+
+An event from a local process is different: the agent repeats it until each subscriber has answered.
 """
 
 from __future__ import annotations
@@ -71,47 +77,51 @@ class AgentServer:
         # In which round of an interval it reads.
         self._turn = int(parts.sim.stream("shennong.agent", machine.name).uniform() * TURNS)
 
-    @property
-    def incarnation(self) -> int:
-        """The number of times that the agent has started."""
-        return self.daemon.incarnation
+    # Samples
 
-    def _start(self) -> None:
-        self._epoch = self._version = 0
-        self._feeds: dict[str, Feed] = {}
-        # Messages sent, by subscription name. The count outlives a feed, since a subscriber drops numbers it has seen.
-        self._sent: dict[str, int] = {}
-        self._readers: dict[str, Reader] = {}
-        self._rounds.join(self, self._turn)
-        self.owner.on_death(partial(self._rounds.leave, self, self._turn))
-        assert self.heartbeats is not None, "its heartbeats were not set"
-        directory = self._masters.directory_on(self.machine)
-        self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
-        self.registration.start()
+    def read(self) -> tuple[Notes, int]:
+        """Read each metric once. Return the messages of the feeds whose period ends, and the CPU time in nanoseconds."""
+        now_ns = self.sim.now
+        interval = self._rounds.interval
+        reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
+        notes = []
+        for name, feed in self._feeds.items():
+            values = feed.add_reading(reading, interval)
+            if values:
+                number = self._sent.get(name, 0) + 1
+                self._sent[name] = number
+                clock_ns = self.machine.clock.wall_ns
+                samples = Samples(self.number, self.incarnation, name, number, clock_ns, values, now_ns)
+                notes.append((feed.subscription.address, samples))
+        return notes, self._config.read_cpu * sum(map(len, reading.values()))
 
-    # Registration
+    def send(self, notes: Notes, cpu_ns: int) -> None:
+        """Spend ``cpu_ns`` on the machine's CPU, then send each message to its subscriber."""
+        self.machine.cpu.submit(cpu_ns, self.owner, self._send, notes, cpu_ns)
 
-    def hello(self) -> Hello:
-        """Return the registration message for the master."""
-        return Hello(self.machine.name, self.incarnation)
+    def _send(self, notes: Notes, cpu_ns: int) -> None:
+        self._count(notes, cpu_ns)
+        for address, samples in notes:
+            self.process.endpoint.notify(address, samples)
 
-    def registered(self, reply: SubscriptionList) -> int:
-        """Apply the subscriptions in the master's registration reply. Return its epoch, or 0 if it is stale."""
-        return reply.epoch if self.take(reply) else 0
+    def charge(self, notes: Notes, cpu_ns: int) -> None:
+        """Charge the machine for the reading and for messages that travel in a batch, in place of :meth:`send`."""
+        account = self.machine.account
+        assert account is not None, "machines that are watched keep accounts"
+        account.charge_work(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
 
-    def heartbeat(self) -> Beat:
-        """Return the heartbeat message for the master."""
-        return Beat(self.machine.name, self.incarnation)
-
-    def epoch_in(self, reply: Ack) -> int:
-        """The master's epoch, or 0 if the agent must re-register."""
-        return reply.epoch
+    def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
+        """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
+        self._costs.cpu_ns += cpu_ns
+        sizes = [wire_bytes(samples) for _, samples in notes]
+        for (_, samples), size_bytes in zip(notes, sizes, strict=True):
+            self._costs.record_sent(len(samples.values), size_bytes)
+        if self.sim.facts.wants(SamplesSent):
+            for _, samples in notes:
+                self.sim.emit(SamplesSent(self.machine.name, self.incarnation, samples.subscription, samples.number))
+        return sizes
 
     # Subscriptions
-
-    def _on_subscriptions(self, call: IncomingCall) -> None:
-        self.take(call.message)
-        call.reply(Taken())
 
     def take(self, update: SubscriptionList) -> bool:
         """Replace the agent's subscriptions with ``update``. Return False, changing nothing, if they are stale."""
@@ -133,6 +143,10 @@ class AgentServer:
             self.sim.emit(Followed(self.machine.name, self.incarnation, update.epoch, update.version, names))
         return True
 
+    def _on_subscriptions(self, call: IncomingCall) -> None:
+        self.take(call.message)
+        call.reply(Taken())
+
     def _create_feed(self, subscription: Subscription) -> Feed:
         places = []
         for wanted in subscription.wanted:
@@ -146,52 +160,46 @@ class AgentServer:
         """The subscriptions for which this agent currently sends samples and events."""
         return tuple(feed.subscription for feed in self._feeds.values())
 
-    # Samples
+    # Starting, and registering with the master
+
+    def _start(self) -> None:
+        self._epoch = self._version = 0
+        self._feeds: dict[str, Feed] = {}
+        # Messages sent, by subscription name. The count outlives a feed, since a subscriber drops numbers it has seen.
+        self._sent: dict[str, int] = {}
+        self._readers: dict[str, Reader] = {}
+        self._rounds.join(self, self._turn)
+        self.owner.on_death(partial(self._rounds.leave, self, self._turn))
+        assert self.heartbeats is not None, "its heartbeats were not set"
+        directory = self._masters.directory_on(self.machine)
+        self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
+        self.registration.start()
+
+    def hello(self) -> Hello:
+        """Return the registration message for the master."""
+        return Hello(self.machine.name, self.incarnation)
+
+    def registered(self, reply: SubscriptionList) -> int:
+        """Apply the subscriptions in the master's registration reply. Return its epoch, or 0 if it is stale."""
+        return reply.epoch if self.take(reply) else 0
+
+    def heartbeat(self) -> Beat:
+        """Return the heartbeat message for the master."""
+        return Beat(self.machine.name, self.incarnation)
+
+    def epoch_in(self, reply: Ack) -> int:
+        """The master's epoch, or 0 if the agent must re-register."""
+        return reply.epoch
+
+    @property
+    def incarnation(self) -> int:
+        """The number of times that the agent has started."""
+        return self.daemon.incarnation
 
     @property
     def owner(self) -> Owner:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
+        """The agent's process."""
         return self.process.owner
-
-    def read(self) -> tuple[Notes, int]:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        now_ns, interval = self.sim.now, self._rounds.interval
-        reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
-        notes = []
-        for name, feed in self._feeds.items():
-            values = feed.add_reading(reading, interval)
-            if values:
-                number = self._sent[name] = self._sent.get(name, 0) + 1
-                clock_ns = self.machine.clock.wall_ns
-                samples = Samples(self.number, self.incarnation, name, number, clock_ns, values, now_ns)
-                notes.append((feed.subscription.address, samples))
-        return notes, self._config.read_cpu * sum(map(len, reading.values()))
-
-    def send(self, notes: Notes, cpu_ns: int) -> None:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        self.machine.cpu.submit(cpu_ns, self.owner, self._send, notes, cpu_ns)
-
-    def _send(self, notes: Notes, cpu_ns: int) -> None:
-        self._count(notes, cpu_ns)
-        for address, samples in notes:
-            self.process.endpoint.notify(address, samples)
-
-    def charge(self, notes: Notes, cpu_ns: int) -> None:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        account = self.machine.account
-        assert account is not None, "machines that are watched keep accounts"
-        account.charge_work(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
-
-    def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
-        """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
-        self._costs.cpu_ns += cpu_ns
-        sizes = [wire_bytes(samples) for _, samples in notes]
-        for (_, samples), size_bytes in zip(notes, sizes, strict=True):
-            self._costs.record_sent(len(samples.values), size_bytes)
-        if self.sim.facts.wants(SamplesSent):
-            for _, samples in notes:
-                self.sim.emit(SamplesSent(self.machine.name, self.incarnation, samples.subscription, samples.number))
-        return sizes
 
     # Events
 

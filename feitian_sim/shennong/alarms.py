@@ -1,13 +1,20 @@
 """Alarm evaluation: the state machine from pending to firing to resolved, with hysteresis and inhibition.
 
-A rule (:mod:`feitian_sim.shennong.rules`) computes a score for each *subject*: a monitored machine, disk or process.
-Scores determine whether the rule's condition holds for a subject, or for a group of subjects. An alarm is *pending* until
-the condition has held for long enough, *firing* after that, and *resolved* when the condition has ended. Between two
-scores the condition keeps its state, until it goes stale. An alarm fires only at an evaluation with a score, so missing
-samples trigger only absence rules.
+A *subject* is a monitored machine, disk or process. At each evaluation of a rule (:meth:`_RuleAlarms.evaluate`):
+
+1. The rule computes a score for each subject (:mod:`feitian_sim.shennong.rules`).
+2. The condition holds for a subject whose score is beyond the limit, or for a group with enough such subjects. While the
+   alarm fires, the limit is the rule's ``clear`` (hysteresis). Without a score the condition keeps its state, until it
+   goes stale.
+3. An alarm whose condition has started to hold is *pending*.
+4. An alarm whose condition has held for the rule's ``for`` is *firing*. It fires only at an evaluation with a score, so
+   missing samples trigger only absence rules.
+5. A firing alarm whose condition has ended is *resolved*.
 
 A firing alarm can inhibit other rules' alarms for the same component, or for a component within it. An inhibited alarm
 restarts its pending period instead of firing, and so it inhibits no other alarms.
+
+Source: the states and ``for`` are those of Prometheus' alerting rules, and inhibition is that of its Alertmanager.
 """
 
 from __future__ import annotations
@@ -67,18 +74,13 @@ class AlarmEvaluator(Component):
     def __init__(self, rules: Sequence[Rule], kept: Iterable[Alarm] = ()) -> None:
         kept = tuple(kept)
         self._names = [rule.name for rule in rules]
-        self._silencers = map_inhibitors(rules)
+        self._inhibitors = map_inhibitors(rules)
         by_name = {rule.name: rule for rule in rules}
         # Rules that inhibit others are evaluated before them.
         self._alarms = {
             name: _RuleAlarms(by_name[name], [alarm for alarm in kept if alarm.rule == name])
-            for name in TopologicalSorter(self._silencers).static_order()
+            for name in TopologicalSorter(self._inhibitors).static_order()
         }
-
-    @property
-    def firing(self) -> tuple[Alarm, ...]:
-        """The firing alarms, ordered by rule and then by monitored entity."""
-        return tuple(alarm for name in self._names for alarm in self._alarms[name].iter_firing())
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> list[Alarm]:
         """Evaluate each rule on its samples; returns the alarms that just fired or resolved, by rule and subject."""
@@ -88,6 +90,10 @@ class AlarmEvaluator(Component):
             if name in seen
         }
         return [alarm for name in self._names for alarm in changed.get(name, ())]
+
+    def list_silenced(self, name: str) -> Set[str]:
+        """Return the set of subjects, machines, racks and roles for which the rule ``name`` may not fire now."""
+        return {alarm.subject for other in self._inhibitors[name] for alarm in self._alarms[other].iter_firing()}
 
     def adjust_scores(self, name: str, seen: Seen, scores: Floats) -> Floats:
         """Return the scores to compare with the limit of the rule ``name``: one for each subject, NaN if it has none."""
@@ -99,15 +105,10 @@ class AlarmEvaluator(Component):
             raise invalid_result(self, "adjust_scores", adjusted, f"an array of {len(scores)} scores")
         return np.asarray(adjusted)
 
-    def list_silenced(self, name: str) -> Set[str]:
-        """Return the set of subjects, machines, racks and roles for which the rule ``name`` may not fire now."""
-        return {alarm.subject for other in self._silencers[name] for alarm in self._alarms[other].iter_firing()}
-
-
-def map_inhibitors(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
-    """For each rule, the rules that inhibit it."""
-    rules = tuple(rules)
-    return {rule.name: [other.name for other in rules if rule.name in other.inhibits] for rule in rules}
+    @property
+    def firing(self) -> tuple[Alarm, ...]:
+        """The firing alarms, ordered by rule and then by monitored entity."""
+        return tuple(alarm for name in self._names for alarm in self._alarms[name].iter_firing())
 
 
 class _RuleAlarms:
@@ -125,18 +126,13 @@ class _RuleAlarms:
         #: The row of the alarm of each subject.
         self._alarm_of: Ints = np.zeros(0, dtype=np.int64)
         #: Whether the condition holds for a subject by its last score, and when that was.
-        self._inside: Bools = np.zeros(0, dtype=np.bool_)
+        self._subject_holds: Bools = np.zeros(0, dtype=np.bool_)
         self._scored_ns: Ints = np.zeros(0, dtype=np.int64)
         #: For each alarm its subject, and the parts of the platform that contain it.
         self._within: list[tuple[str, ...]] = []
         self._since_ns: Ints = np.zeros(0, dtype=np.int64)
         self._fired_ns: Ints = np.zeros(0, dtype=np.int64)
         self._values: Floats = np.zeros(0)
-
-    def iter_firing(self) -> Iterator[Alarm]:
-        """The alarms that fire."""
-        yield from (self._build_alarm(row, "firing") for row in np.flatnonzero(self._fired_ns != _NEVER).tolist())
-        yield from self._kept.values()
 
     def evaluate(
         self, now_ns: int, seen: Seen, silenced: Set[str], adjust: Callable[[str, Seen, Floats], Floats]
@@ -148,54 +144,65 @@ class _RuleAlarms:
         if seen.subjects is not self._subjects:
             self._add_subjects(seen.subjects, now_ns)
         scores = adjust(self._rule.name, seen, self._evaluator.scores(seen))
-        holds, values, is_reported = self._update_conditions(scores, now_ns)
-        starts, fires = holds & (self._since_ns == _NEVER), self._fired_ns != _NEVER
-        self._since_ns[starts] = now_ns
-        self._values[starts] = values[starts]
-        is_ready = holds & ~fires & is_reported & (now_ns - self._since_ns >= self._rule.for_)
+        holds, values, has_score = self._update_conditions(scores, now_ns)
+        becomes_pending = holds & (self._since_ns == _NEVER)
+        self._since_ns[becomes_pending] = now_ns
+        self._values[becomes_pending] = values[becomes_pending]
+        is_firing = self._fired_ns != _NEVER
+        has_held_long_enough = now_ns - self._since_ns >= self._rule.for_
+        may_fire = holds & ~is_firing & has_score & has_held_long_enough
+        resolves = is_firing & ~holds
         changed = []
-        for row in np.flatnonzero(is_ready | (fires & ~holds)).tolist():
+        for row in np.flatnonzero(may_fire | resolves).tolist():
             if not holds[row]:
                 changed.append(self._build_alarm(row, "resolved"))
             elif silenced.isdisjoint(self._within[row]):
                 self._fired_ns[row] = now_ns
                 changed.append(self._build_alarm(row, "firing"))
             else:
+                # Inhibited: the pending period starts again.
                 self._since_ns[row] = now_ns
-        self._since_ns[~holds] = self._fired_ns[~holds] = _NEVER
+        self._since_ns[~holds] = _NEVER
+        self._fired_ns[~holds] = _NEVER
         return changed + self._resolve_missing(now_ns)
 
     def _update_conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
         """Return three per-alarm arrays: whether the condition holds, its value, and whether a score exists."""
         is_scored = ~np.isnan(scores)
         limit = np.where(self._fired_ns[self._alarm_of] != _NEVER, self._clear, self._limit)
-        stays = self._inside & (now_ns - self._scored_ns < self._rule.stale_after)
-        self._inside = np.where(is_scored, self._sign * scores > limit, stays)
+        still_holds = self._subject_holds & (now_ns - self._scored_ns < self._rule.stale_after)
+        self._subject_holds = np.where(is_scored, self._sign * scores > limit, still_holds)
         self._scored_ns = np.where(is_scored, now_ns, self._scored_ns)
         if self._rule.group is None:
-            return self._inside, scores, is_scored
+            return self._subject_holds, scores, is_scored
         count = len(self._within)
-        shares = np.bincount(self._alarm_of, self._inside, count) / np.bincount(self._alarm_of, minlength=count)
+        shares = np.bincount(self._alarm_of, self._subject_holds, count) / np.bincount(self._alarm_of, minlength=count)
         return shares >= self._rule.share, shares, np.bincount(self._alarm_of, is_scored, count) > 0
+
+    def iter_firing(self) -> Iterator[Alarm]:
+        """The alarms that fire."""
+        yield from (self._build_alarm(row, "firing") for row in np.flatnonzero(self._fired_ns != _NEVER).tolist())
+        yield from self._kept.values()
 
     def _add_subjects(self, subjects: Subjects, now_ns: int) -> None:
         """Add rows for newly monitored entities, and attach the alarms inherited for them."""
         self._subjects = subjects
         if self._first_ns == _NEVER:
             self._first_ns = now_ns
-        members, alarms = len(self._inside), len(self._within)
+        first_new_subject = len(self._subject_holds)
+        first_new_alarm = len(self._within)
         parts = zip(*(getattr(subjects, column) for column in _PARTS[self._rule.group]), strict=True)
         self._within, self._alarm_of = number_keys(parts)
-        self._inside = pad_rows(self._inside, len(subjects), False)
+        self._subject_holds = pad_rows(self._subject_holds, len(subjects), False)
         self._scored_ns = pad_rows(self._scored_ns, len(subjects), now_ns)
         self._since_ns = pad_rows(self._since_ns, len(self._within), _NEVER)
         self._fired_ns = pad_rows(self._fired_ns, len(self._within), _NEVER)
         self._values = pad_rows(self._values, len(self._within), 0.0)
-        for row in range(alarms, len(self._within)) if self._kept else ():
+        for row in range(first_new_alarm, len(self._within)) if self._kept else ():
             alarm = self._kept.pop(self._within[row][0], None)
             if alarm is not None:
                 self._since_ns[row], self._fired_ns[row], self._values[row] = alarm.since_ns, alarm.fired_ns, alarm.value
-                self._inside[members:] |= self._alarm_of[members:] == row
+                self._subject_holds[first_new_subject:] |= self._alarm_of[first_new_subject:] == row
 
     def _resolve_missing(self, now_ns: int) -> list[Alarm]:
         """Resolve inherited alarms whose monitored entity has not appeared within ``stale_after``."""
@@ -211,3 +218,9 @@ class _RuleAlarms:
         fired_ns = max(int(self._fired_ns[row]), 0)
         since_ns, value = int(self._since_ns[row]), float(self._values[row])
         return Alarm(self._rule.name, self._within[row][0], state, since_ns, fired_ns, value)
+
+
+def map_inhibitors(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
+    """For each rule, the rules that inhibit it."""
+    rules = tuple(rules)
+    return {rule.name: [other.name for other in rules if rule.name in other.inhibits] for rule in rules}

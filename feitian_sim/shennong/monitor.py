@@ -1,7 +1,13 @@
 """MonitorService (S4): evaluates the alarm rules once a period, and persists the alarms.
 
-The firing alarms are one file in Nuwa. A change takes effect when it is in the file, so the next leader knows each alarm
-and raises none of them again. Subscribers are notified by the events ``alarm.fired`` and ``alarm.resolved``.
+The elected monitor subscribes to the metrics of its rules. The agents' samples arrive in a table (:mod:`.subscriber`,
+:mod:`.series`). Then, for each period (:meth:`MonitorServer._on_samples_due`):
+
+1. It collects each rule's samples from the table. A sample that has not arrived is NaN.
+2. It evaluates the rules, which yields the alarms that have fired or resolved (:mod:`.alarms`).
+3. It writes the firing alarms to one file in Nuwa. A change takes effect when it is in the file, so the next leader knows
+   each alarm and raises none of them again.
+4. Only then it notifies subscribers, by the events ``alarm.fired`` and ``alarm.resolved``.
 """
 
 from __future__ import annotations
@@ -37,51 +43,6 @@ FIRED = "alarm.fired"
 RESOLVED = "alarm.resolved"
 #: A sample that arrived more than this many periods ago is stale.
 _FRESH_PERIODS = 2
-
-
-def to_bytes(firing: Iterable[Alarm], unreported: Iterable[Alarm]) -> bytes:
-    """Serialize the firing alarms and the undelivered state changes for their file in Nuwa."""
-    return encode((tuple(map(_to_row, firing)), tuple(map(_to_row, unreported))))
-
-
-def _to_row(alarm: Alarm) -> tuple[str | int, ...]:
-    return alarm.rule, alarm.subject, alarm.state, alarm.since_ns, alarm.fired_ns, repr(alarm.value)
-
-
-def from_bytes(content: bytes) -> tuple[list[Alarm], list[Alarm]]:
-    """Deserialize the alarms file into the firing alarms and the undelivered state changes."""
-    firing, unreported = ([_from_row(*columns) for columns in rows] for rows in decode(content))
-    return firing, unreported
-
-
-def _from_row(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, value: str) -> Alarm:
-    return Alarm(rule, subject, state, since_ns, fired_ns, float(value))
-
-
-class AlarmFacts:
-    """Emits each alarm state change as a fact exactly once, even if a second monitor reports it again."""
-
-    def __init__(self, sim: Simulation) -> None:
-        self._sim = sim
-        self._published: dict[Alarm, None] = {}
-
-    def publish(self, alarm: Alarm) -> None:
-        """Emit the fact that an alarm fired or resolved, unless it was already emitted."""
-        if alarm in self._published:
-            return
-        self._published[alarm] = None
-        if alarm.state == "firing":
-            self._sim.emit(AlarmFired(alarm.rule, alarm.subject, alarm.since_ns, alarm.fired_ns, alarm.value))
-        else:
-            self._sim.emit(AlarmResolved(alarm.rule, alarm.subject, alarm.fired_ns))
-
-
-def list_wanted(rule: Rule) -> tuple[Wanted, ...]:
-    """The metrics that a rule needs from the agents."""
-    of = subject_of(rule.metric)
-    return tuple(
-        Wanted(metric, rule.where if subject_of(metric) == of else "*", rule.aggregate) for metric in rule.metrics
-    )
 
 
 class MonitorTerm:
@@ -147,17 +108,101 @@ class MonitorServer(Subscriber[MonitorTerm]):
             for name, of_period in self._by_period.items()
         )
 
+    # From samples to alarms
+
+    def _on_samples_due(self, term: MonitorTerm, table: SeriesTable, ends_period: bool) -> None:
+        """Collect the samples that have arrived, and evaluate the rules if their period ends with them."""
+        if self.term is not term:
+            return
+        self.evaluate_from_now(term, table)
+        idle = self._collect_samples(term, table, ends_period)
+        if ends_period:
+            self._evaluate_rules(term, table, idle)
+
+    def _collect_samples(self, term: MonitorTerm, table: SeriesTable, ends_period: bool) -> Sequence[str]:
+        """Move the table's samples to the readings of each rule. Return the machines whose agent is idle on purpose."""
+        now_ns = self.sim.now
+        # Samples are old when this process was paused, or has waited for the master to keep its subscription.
+        table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
+        idle = self._roster.idle(AGENT_ROLE)
+        if ends_period:
+            table.excuse(self.reporting.positions(idle), now_ns)
+        period_start_ns = now_ns - self._evaluation_periods[table.subscription.name]
+        for rule in term.rules[table.subscription.name]:
+            earlier = [reading for reading in term.readings.get(rule.name, ()) if reading.now_ns > period_start_ns]
+            term.readings[rule.name] = [*earlier, table.collect(list_wanted(rule), now_ns)]
+        table.forget()
+        return idle
+
+    def _evaluate_rules(self, term: MonitorTerm, table: SeriesTable, idle: Sequence[str]) -> None:
+        """Evaluate the rules on the readings of their period, and spend the CPU time for that."""
+        rules = term.rules[table.subscription.name]
+        seen = {rule.name: aggregate_period(term.readings.pop(rule.name), rule.aggregate) for rule in rules}
+        changed = term.evaluator.evaluate(self.sim.now, seen)
+        if self.sim.facts.wants(RulesEvaluated):
+            firing = "\n".join(f"{alarm.rule} {alarm.subject}" for alarm in term.evaluator.firing)
+            listed = "\n".join(map(" ".join, term.firing))
+            self.sim.emit(RulesEvaluated(self.process.address, table.subscription.name, firing, listed, " ".join(idle)))
+        cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
+        self.costs.cpu_ns += cpu_ns
+        self.machine.cpu.submit(cpu_ns, self.process.owner, self._on_evaluated, term, changed)
+
+    def _on_evaluated(self, term: MonitorTerm, changed: Sequence[Alarm]) -> None:
+        if changed and self.term is term:
+            term.unsaved += changed
+            if not term.is_writing:
+                self._save(term)
+
+    def _save(self, term: MonitorTerm) -> None:
+        """Persist the alarm state changes in Nuwa, then report them."""
+        term.is_writing = True
+        saved = term.unsaved
+        term.unsaved = []
+        for alarm in saved:
+            term.firing.pop((alarm.rule, alarm.subject), None)
+            if alarm.state == "firing":
+                term.firing[alarm.rule, alarm.subject] = alarm
+        term.unreported |= dict.fromkeys(saved)
+
+        def on_written(answer: Answer) -> None:
+            if self.term is not term:
+                return
+            if not answer.ok:
+                self.step_down()
+                return
+            term.is_writing = False
+            for alarm in saved:
+                self._publish(term, alarm)
+            if term.unsaved:
+                self._save(term)
+
+        self._file.write(to_bytes(term.firing.values(), term.unreported), on_written)
+
+    def _publish(self, term: MonitorTerm, alarm: Alarm) -> None:
+        """Send a persisted alarm change to the local agent, which forwards it to subscribers."""
+        self._facts.publish(alarm)
+        # This name and number deduplicate the event, whichever monitor sends it.
+        source = f"{alarm.rule} {alarm.subject} {alarm.state}"
+        event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
+        notify(self.process.endpoint, event, lambda: term.unreported.pop(alarm, None))
+
+    def evaluate_from_now(self, term: MonitorTerm, table: SeriesTable) -> None:
+        """Schedule the next evaluation of the rules, for when the current period's samples have arrived.
+
+        That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
+        before that, missing samples mean nothing.
+        """
+        wait_ns = self.until_sampled_ns(table.subscription.period_ns)
+        ends_period = wait_ns == self.until_sampled_ns(self._evaluation_periods[table.subscription.name])
+        self.process.later(wait_ns, self._on_samples_due, term, table, ends_period)
+
+    # Becoming the leader
+
     def elected(self) -> None:
         """Load the firing alarms, then start monitoring. The leader at time 0 skips this (see :meth:`start`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:
             self.read_state(self._file, self._recover)
-
-    def start_with_cell(self) -> None:
-        """Start as the initial leader, as if it had been monitoring since before time 0."""
-        watch = self.start()
-        for table in watch.tables.values():
-            self.evaluate_from_now(watch, table)
 
     def _recover(self, content: bytes) -> None:
         term = self.start(*from_bytes(content))
@@ -180,96 +225,71 @@ class MonitorServer(Subscriber[MonitorTerm]):
                 self.sim.emit(RuleLoaded(self.process.address, name, rule.name, subjects, inhibitors, *condition))
         return term
 
-    # Evaluation
+    def start_with_cell(self) -> None:
+        """Start as the initial leader, as if it had been monitoring since before time 0."""
+        term = self.start()
+        for table in term.tables.values():
+            self.evaluate_from_now(term, table)
 
-    def evaluate_from_now(self, watch: MonitorTerm, table: SeriesTable) -> None:
-        """Schedule the next evaluation of the rules, for when the current period's samples have arrived.
+    # Queries
 
-        That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
-        before that, missing samples mean nothing.
-        """
-        wait_ns = self.until_sampled_ns(table.subscription.period_ns)
-        ends_period = wait_ns == self.until_sampled_ns(self._evaluation_periods[table.subscription.name])
-        self.process.later(wait_ns, self._evaluate, watch, table, ends_period)
-
-    def _evaluate(self, watch: MonitorTerm, table: SeriesTable, ends_period: bool) -> None:
-        """Collect the samples that have arrived, and evaluate the rules if their period ends with them."""
-        if self.term is not watch:
-            return
-        self.evaluate_from_now(watch, table)
-        now_ns = self.sim.now
-        # Samples are old when this process was paused, or has waited for the master to keep its subscription.
-        table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
-        idle = self._roster.idle(AGENT_ROLE)
-        if ends_period:
-            table.excuse(self.reporting.positions(idle), now_ns)
-        rules = watch.rules[table.subscription.name]
-        period_start_ns = now_ns - self._evaluation_periods[table.subscription.name]
-        for rule in rules:
-            earlier = [reading for reading in watch.readings.get(rule.name, ()) if reading.now_ns > period_start_ns]
-            watch.readings[rule.name] = [*earlier, table.collect(list_wanted(rule), now_ns)]
-        table.forget()
-        if not ends_period:
-            return
-        seen = {rule.name: aggregate_period(watch.readings.pop(rule.name), rule.aggregate) for rule in rules}
-        changed = watch.evaluator.evaluate(now_ns, seen)
-        if self.sim.facts.wants(RulesEvaluated):
-            firing = "\n".join(f"{alarm.rule} {alarm.subject}" for alarm in watch.evaluator.firing)
-            listed = "\n".join(map(" ".join, watch.firing))
-            self.sim.emit(RulesEvaluated(self.process.address, table.subscription.name, firing, listed, " ".join(idle)))
-        cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
-        self.costs.cpu_ns += cpu_ns
-        self.machine.cpu.submit(cpu_ns, self.process.owner, self._on_evaluated, watch, changed)
-
-    def _on_evaluated(self, watch: MonitorTerm, changed: Sequence[Alarm]) -> None:
-        if changed and self.term is watch:
-            watch.unsaved += changed
-            if not watch.is_writing:
-                self._save(watch)
-
-    def _save(self, watch: MonitorTerm) -> None:
-        """Persist the alarm state changes in Nuwa, then report them."""
-        watch.is_writing = True
-        saved, watch.unsaved = watch.unsaved, []
-        for alarm in saved:
-            watch.firing.pop((alarm.rule, alarm.subject), None)
-            if alarm.state == "firing":
-                watch.firing[alarm.rule, alarm.subject] = alarm
-        watch.unreported |= dict.fromkeys(saved)
-
-        def on_written(answer: Answer) -> None:
-            if self.term is not watch:
-                return
-            if not answer.ok:
-                self.step_down()
-                return
-            watch.is_writing = False
-            for alarm in saved:
-                self._publish(watch, alarm)
-            if watch.unsaved:
-                self._save(watch)
-
-        self._file.write(to_bytes(watch.firing.values(), watch.unreported), on_written)
-
-    def _publish(self, watch: MonitorTerm, alarm: Alarm) -> None:
-        """Send a persisted alarm change to the local agent, which forwards it to subscribers."""
-        self._facts.publish(alarm)
-        # This name and number deduplicate the event, whichever monitor sends it.
-        source = f"{alarm.rule} {alarm.subject} {alarm.state}"
-        event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
-        notify(self.process.endpoint, event, lambda: watch.unreported.pop(alarm, None))
-
-    def _report_alarms(self, watch: MonitorTerm, call: IncomingCall) -> None:
+    def _report_alarms(self, term: MonitorTerm, call: IncomingCall) -> None:
         request: ListAlarms = call.message
-        unmonitored = [machine for machine in request.machines if self._is_stale(watch, machine)]
-        call.reply(AlarmsFiring(tuple(watch.firing.values()), tuple(unmonitored)))
+        unmonitored = [machine for machine in request.machines if self._is_stale(term, machine)]
+        call.reply(AlarmsFiring(tuple(term.firing.values()), tuple(unmonitored)))
 
-    def _is_stale(self, watch: MonitorTerm, machine: str) -> bool:
+    def _is_stale(self, term: MonitorTerm, machine: str) -> bool:
         """Whether rules expect samples of a machine, and none has arrived recently."""
         (position,) = self.reporting.positions([machine])
         stale = [
             self.sim.now - last_ns > _FRESH_PERIODS * table.subscription.period_ns
-            for table in watch.tables.values()
+            for table in term.tables.values()
             if (last_ns := table.last_sample_ns(position)) is not None
         ]
         return bool(stale) and all(stale)
+
+
+class AlarmFacts:
+    """Emits each alarm state change as a fact exactly once, even if a second monitor reports it again."""
+
+    def __init__(self, sim: Simulation) -> None:
+        self._sim = sim
+        self._published: dict[Alarm, None] = {}
+
+    def publish(self, alarm: Alarm) -> None:
+        """Emit the fact that an alarm fired or resolved, unless it was already emitted."""
+        if alarm in self._published:
+            return
+        self._published[alarm] = None
+        if alarm.state == "firing":
+            self._sim.emit(AlarmFired(alarm.rule, alarm.subject, alarm.since_ns, alarm.fired_ns, alarm.value))
+        else:
+            self._sim.emit(AlarmResolved(alarm.rule, alarm.subject, alarm.fired_ns))
+
+
+def list_wanted(rule: Rule) -> tuple[Wanted, ...]:
+    """The metrics that a rule needs from the agents."""
+    subject_type = subject_of(rule.metric)
+    return tuple(
+        Wanted(metric, rule.where if subject_of(metric) == subject_type else "*", rule.aggregate)
+        for metric in rule.metrics
+    )
+
+
+def to_bytes(firing: Iterable[Alarm], unreported: Iterable[Alarm]) -> bytes:
+    """Serialize the firing alarms and the undelivered state changes for their file in Nuwa."""
+    return encode((tuple(map(_to_row, firing)), tuple(map(_to_row, unreported))))
+
+
+def _to_row(alarm: Alarm) -> tuple[str | int, ...]:
+    return alarm.rule, alarm.subject, alarm.state, alarm.since_ns, alarm.fired_ns, repr(alarm.value)
+
+
+def from_bytes(content: bytes) -> tuple[list[Alarm], list[Alarm]]:
+    """Deserialize the alarms file into the firing alarms and the undelivered state changes."""
+    firing, unreported = ([_from_row(*columns) for columns in rows] for rows in decode(content))
+    return firing, unreported
+
+
+def _from_row(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, value: str) -> Alarm:
+    return Alarm(rule, subject, state, since_ns, fired_ns, float(value))

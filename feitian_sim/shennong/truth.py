@@ -250,10 +250,10 @@ def match_alarms(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> It
 def match_detections(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
     """Yield (alarm index, fault index) for each fault that an alarm detects, in alarm order.
 
-    Of the faults that an alarm matches (:func:`match_alarms`), it detects those that are active when it fires, or else the
-    one that ended last. While it keeps firing because of a fault, it also detects claimed faults that start later, with
-    two exceptions that give an operator no new information: a stuck alarm detects no later faults, and a rack or role
-    alarm detects no later fault of a single machine.
+    Of the faults that an alarm matches (:func:`match_alarms`), it detects those that are active when it fires, or else
+    the one that ended last. While it keeps firing because of a fault, it also detects claimed faults that start later,
+    with two exceptions that give an operator no new information: a stuck alarm detects no later faults, and a rack or
+    role alarm detects no later fault of a single machine.
     """
     for position, claimed, found in _find_causes(alarms, faults):
         alarm = alarms[position]

@@ -125,8 +125,8 @@ def describe_shared_replicas(host_bytes: Sequence[float], capacity_bytes: float,
 def refuse_shared_replicas(scheme: Redundancy, host_count: int) -> NoReturn:
     """Raise ScenarioError for a rule that puts its replicas on fewer hosts."""
     raise ScenarioError(
-        f"{_NO_SHARED_REPLICAS}: the rule puts {scheme.width} replicas on the {pluralize(host_count, 'host')} of the dump, "
-        "and the simulator needs a host for each replica"
+        f"{_NO_SHARED_REPLICAS}: the rule puts {scheme.width} replicas on the {pluralize(host_count, 'host')} of the "
+        "dump, and the simulator needs a host for each replica"
     )
 
 

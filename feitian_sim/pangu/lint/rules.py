@@ -98,8 +98,8 @@ def dataset_fits(scenario: LintContext) -> Iterator[Problem]:
         yield scenario.problem(
             ("pangu", "dataset", "bytes"),
             f"{DATASET_TOO_LARGE}: {format_rounded_size(pangu.dataset.bytes)} in "
-            f"{kept_as} need {format_rounded_size(needed)}, the disks hold {format_rounded_size(there)}. Add machines; with a "
-            "smaller dataset, `feitian assess` shows how much a cluster holds (design.capacity_bytes)",
+            f"{kept_as} need {format_rounded_size(needed)}, the disks hold {format_rounded_size(there)}. Add machines; "
+            "with a smaller dataset, `feitian assess` shows how much a cluster holds (design.capacity_bytes)",
         )
 
 
@@ -134,8 +134,9 @@ def page_cache_suits_the_dataset(scenario: LintContext) -> Iterator[Problem]:
             if caches.hit_ratio >= _ADVISED_HIT_RATIO:
                 yield scenario.problem(
                     (*path, "popularity"),
-                    f"every read goes to a disk, but {format_rounded_size(size_bytes)} of page cache on each server would serve "
-                    f"about {caches.hit_ratio:.0%} of these: set pangu.page_cache to your servers' cache, or to 0B",
+                    f"every read goes to a disk, but {format_rounded_size(size_bytes)} of page cache on each server "
+                    f"would serve about {caches.hit_ratio:.0%} of these: set pangu.page_cache to your servers' cache, or "
+                    "to 0B",
                 )
 
 

@@ -21,5 +21,6 @@ def low_fill_warning(config: PanguConfig, cluster: ClusterConfig, figures: str) 
         return ""
     return (
         f"the disks are less than {100 * LOW_FILL:g} % full ({format_rounded_size(data.bytes)} of data, "
-        f"{format_rounded_size(raw_bytes)} raw): {figures} hold for this fill only. Set pangu.dataset.bytes to the planned size"
+        f"{format_rounded_size(raw_bytes)} raw): {figures} hold for this fill only. Set pangu.dataset.bytes to the "
+        "planned size"
     )

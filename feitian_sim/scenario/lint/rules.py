@@ -241,8 +241,9 @@ def initial_data_fits(partial_scenario: PartialScenario) -> Iterator[Problem]:
         if stored_bytes > capacity_bytes:
             yield partial_scenario.problem(
                 path,
-                f"pangu.dataset, the objects of loads and ecs.images need at least {format_rounded_size(stored_bytes)} with "
-                f"their replicas, and the disks hold {format_rounded_size(capacity_bytes)}: add disks, or store less",
+                f"pangu.dataset, the objects of loads and ecs.images need at least {format_rounded_size(stored_bytes)} "
+                f"with their replicas, and the disks hold {format_rounded_size(capacity_bytes)}: add disks, or store "
+                "less",
             )
             return
 

@@ -50,7 +50,8 @@ def hosts_are_machines(scenario: LintContext) -> Iterator[Problem]:
         cores, memory_bytes = max((has[0], has[1]) for _, has in offered)
         message = (
             f"{f'only {fit} of the machines can offer' if fit else 'no machine offers'} a host {wanted.cpu:g} cores and "
-            f"{format_rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and {format_rounded_size(memory_bytes)}"
+            f"{format_rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and "
+            f"{format_rounded_size(memory_bytes)}"
         )
         yield scenario.problem((*_HOSTS, "resources" if fit == 0 else "count"), message)
 
@@ -163,8 +164,8 @@ def _misfit(scenario: LintContext, name: str) -> str:
         return ""
     return (
         f"no host can fit {name}, with {flavour.cores} vCPUs and {format_rounded_size(flavour.memory)}: a host "
-        f"has {cores} and {format_rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
-        "machine)"
+        f"has {cores} and {format_rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the "
+        "smallest machine)"
     )
 
 

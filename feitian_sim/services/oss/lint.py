@@ -44,8 +44,9 @@ def objects_are_possible(scenario: LintContext) -> Iterator[Problem]:
             if needed > there:
                 yield scenario.problem(
                     (*path, "size"),
-                    f"the load's objects are larger than the cluster: {format_rounded_size(whole_bytes)} in {pangu.replicas} "
-                    f"replicas need {format_rounded_size(needed)}, the disks hold {format_rounded_size(there)}",
+                    f"the load's objects are larger than the cluster: {format_rounded_size(whole_bytes)} in "
+                    f"{pangu.replicas} replicas need {format_rounded_size(needed)}, the disks hold "
+                    f"{format_rounded_size(there)}",
                 )
             elif (oss := scenario.config(OssConfig)) is not None and scenario.is_valid(("oss",)):
                 parts = max(load.buckets * load.objects, whole_bytes // oss.client.part)

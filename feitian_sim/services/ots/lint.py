@@ -51,8 +51,8 @@ def records_have_files(scenario: LintContext) -> Iterator[Problem]:
         yield scenario.problem(("ots", "tables"), message)
     elif dataset is not None and needed > dataset.bytes:
         message = (
-            f"the records of ots.tables need {format_rounded_size(needed)}, since no two partitions share a file, and there are "
-            f"{format_rounded_size(dataset.bytes)}: raise it, or lower pangu.dataset.file_size"
+            f"the records of ots.tables need {format_rounded_size(needed)}, since no two partitions share a file, and "
+            f"there are {format_rounded_size(dataset.bytes)}: raise it, or lower pangu.dataset.file_size"
         )
         yield scenario.problem(("pangu", "dataset", "bytes"), message)
 

@@ -55,7 +55,8 @@ def databases_are_possible(scenario: LintContext) -> Iterator[Problem]:
                 message = (
                     f"the datasets of all members in {pluralize(pangu.replicas, 'replica')} need "
                     f"{format_rounded_size(stored_bytes)}, the "
-                    f"disks hold {format_rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
+                    f"disks hold {format_rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset "
+                    "smaller"
                 )
                 yield scenario.problem((*path, "dataset"), message)
         if database.restore is not None and database.restore.at >= scenario.duration:

@@ -117,7 +117,7 @@ class _Monitor:
 
     @contextmanager
     def installed(self) -> Iterator[None]:
-        process, run, explained = Simulation._process, Platform.run, error_handler.explained
+        process, run, explained = Simulation._run_events, Platform.run, error_handler.explained
         run_once = task.run_once  # type: ignore[attr-defined]
         sample = _Sampler.run
         run_copies = Scheduler._run
@@ -183,7 +183,7 @@ class _Monitor:
             return code
 
         with ExitStack() as stack:
-            stack.enter_context(patch.object(Simulation, "_process", capped_process))
+            stack.enter_context(patch.object(Simulation, "_run_events", capped_process))
             stack.enter_context(patch.object(_Sampler, "run", capped_sample))
             stack.enter_context(patch.object(Scheduler, "_run", watched_run_copies))
             stack.enter_context(patch.object(Platform, "run", checked_run))

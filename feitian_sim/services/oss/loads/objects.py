@@ -125,8 +125,8 @@ class ObjectProcesses:
             while error := (yield from self._execute(client, bucket.name, request)):
                 if error not in _PASSING:
                     raise ScenarioError(
-                        f"load {self._name}: object {request.key} with {format_rounded_size(request.size_bytes)} cannot be "
-                        f"written before the first request: {error}"
+                        f"load {self._name}: object {request.key} with {format_rounded_size(request.size_bytes)} cannot "
+                        f"be written before the first request: {error}"
                     )
                 yield self._sim.timeout(_AGAIN_NS)
 

@@ -84,7 +84,7 @@ MUTANTS = (
     _m(872, "an alarm stays pending for twice its time", "SN6", "monitoring",
        _RuleAlarms.evaluate, ">= self._rule.for_", ">= 2 * self._rule.for_"),
     _m(873, "queries keep returning an alarm that has ended", "SN7 SN2", "monitoring",
-       MonitorServer._save, "watch.firing.pop((alarm.rule, alarm.subject), None)", "pass"),
+       MonitorServer._save, "term.firing.pop((alarm.rule, alarm.subject), None)", "pass"),
     # Renewals
     _m(317, "a renewal that has failed is not tried again", "ZG8", "drains",
        Renewal._not_renewed, "self._endpoint.owner.call_later(self._all.pause_ns, self._due)", "pass"),

@@ -117,11 +117,11 @@ def _alarms_are_forgotten(patch: Patch, hit: Hit) -> None:
 def _reported_before_it_is_written(patch: Patch, hit: Hit) -> None:
     save = MonitorServer._save
 
-    def early(self: MonitorServer, watch: Any) -> None:
+    def early(self: MonitorServer, term: Any) -> None:
         hit()
-        for alarm in watch.unsaved:
-            self._publish(watch, alarm)
-        save(self, watch)
+        for alarm in term.unsaved:
+            self._publish(term, alarm)
+        save(self, term)
 
     patch.setattr(MonitorServer, "_save", early)
 
