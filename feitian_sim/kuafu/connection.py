@@ -342,7 +342,7 @@ class ConnectionEnd:
         request = response.request
         account = request.account
         account.on_answer(request.size_bytes)
-        account.on_answer_ns = self._sim.now
+        account.answered_ns = self._sim.now
         if account.waiting:
             request.end._send_waiting(account)
         if request.once is not None and response.incarnation:

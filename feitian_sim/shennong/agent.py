@@ -77,6 +77,19 @@ class AgentServer:
         # In which round of an interval it reads.
         self._turn = int(parts.sim.stream("shennong.agent", machine.name).uniform() * TURNS)
 
+    def _start(self) -> None:
+        self._epoch = self._version = 0
+        self._feeds: dict[str, Feed] = {}
+        # Messages sent, by subscription name. The count outlives a feed, since a subscriber drops numbers it has seen.
+        self._sent: dict[str, int] = {}
+        self._readers: dict[str, Reader] = {}
+        self._rounds.join(self, self._turn)
+        self.owner.on_death(partial(self._rounds.leave, self, self._turn))
+        assert self.heartbeats is not None, "its heartbeats were not set"
+        directory = self._masters.directory_on(self.machine)
+        self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
+        self.registration.start()
+
     # Samples
 
     def read(self) -> tuple[Notes, int]:
@@ -160,20 +173,7 @@ class AgentServer:
         """The subscriptions for which this agent currently sends samples and events."""
         return tuple(feed.subscription for feed in self._feeds.values())
 
-    # Starting, and registering with the master
-
-    def _start(self) -> None:
-        self._epoch = self._version = 0
-        self._feeds: dict[str, Feed] = {}
-        # Messages sent, by subscription name. The count outlives a feed, since a subscriber drops numbers it has seen.
-        self._sent: dict[str, int] = {}
-        self._readers: dict[str, Reader] = {}
-        self._rounds.join(self, self._turn)
-        self.owner.on_death(partial(self._rounds.leave, self, self._turn))
-        assert self.heartbeats is not None, "its heartbeats were not set"
-        directory = self._masters.directory_on(self.machine)
-        self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
-        self.registration.start()
+    # Registration with the master
 
     def hello(self) -> Hello:
         """Return the registration message for the master."""

@@ -530,7 +530,7 @@ def test_a_transaction_of_rds_takes_effect_once(failures: set[int], has_arrived:
         sent.append(request)
         if is_reset:
             harness.sim.call_later(
-                SECOND // 10, request.caller.ended, request.number, CallError("reset", request.address)
+                SECOND // 10, request.caller.fail_call, request.number, CallError("reset", request.address)
             )
             if has_arrived:
                 harness.sim.call_later(0, repeat, request)

@@ -105,7 +105,7 @@ def test_rot_affects_what_is_stored_and_nothing_else() -> None:
         def sector_error(self, uniform: float) -> str | None:
             return "replica"
 
-        def lost(self) -> int:
+        def discard_all(self) -> int:
             return 0
 
     rot = {"kind": "disk-bitrot", "every": "10s", "until": "25s", "target": {"disk": "r0/m0/d*", "mode": "all"}}

@@ -54,7 +54,7 @@ def fail_attempts(kuafu: Kuafu, message_class: type, *kinds: Any) -> None:
             return False
         kind = left.pop(0)
         if kind == "reset":
-            kuafu.sim.call_later(0, request.caller.ended, request.number, CallError(kind, request.address))
+            kuafu.sim.call_later(0, request.caller.fail_call, request.number, CallError(kind, request.address))
             return False
         kuafu.turn_away(request, kind)
         return True

@@ -77,7 +77,7 @@ class RpcFailure(Fault):
             if effect == "refuse":
                 kuafu.turn_away(request, "refused")
             elif effect == "interrupt":
-                sim.call_later(0, request.caller.ended, request.number, CallError("reset", request.address))
+                sim.call_later(0, request.caller.fail_call, request.number, CallError("reset", request.address))
             elif effect == "drop":
                 dropped[request.number] = request
                 sim.call_at(max(sim.now, request.deadline_ns), give_up, request.number)

@@ -497,6 +497,6 @@ class ContentsOfDisk:
         self._replicas.store.alter(chunk, extents)
         self._replicas.damage(chunk)
 
-    def lost(self) -> int:
+    def discard_all(self) -> int:
         """Remove all replicas of a disk that failed or was wiped, and return their number."""
         return self._replicas.disk_lost(self._disk)

@@ -124,7 +124,7 @@ def _keeps_what_waits(patch: Patch) -> None:
 def _no_barrier(patch: Patch) -> None:
     def advance(self: Leadership, now_ns: int) -> None:
         while len(self._rounds) < self._context.config.window:
-            batch = self._next_batch()
+            batch = self._take_next_batch()
             if not batch:
                 return
             self._send_round(batch, now_ns)

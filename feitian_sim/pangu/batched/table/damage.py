@@ -53,7 +53,7 @@ class ContentsOfDisk:
         """Do nothing: reads in the batched model have no content that could be stale."""
         return None, lambda: None
 
-    def lost(self) -> int:
+    def discard_all(self) -> int:
         """Destroy all replicas or fragments on a failed or wiped disk, and return their number."""
         self._destroy(self._disk, None)
         return int(self._table.arrays.held[self._disk])
