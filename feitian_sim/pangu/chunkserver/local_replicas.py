@@ -503,6 +503,6 @@ class ContentsOfDisk:
         self._replicas.store.alter(chunk, extents)
         self._replicas.damage(chunk)
 
-    def lost(self) -> int:
+    def discard_all(self) -> int:
         """Remove all replicas of a disk that failed or was wiped, and return their number."""
         return self._replicas.lose_disk(self._disk)
