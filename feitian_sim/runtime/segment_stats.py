@@ -182,7 +182,7 @@ def _has_backlog(requests: LoadRequests, chosen: Column) -> bool:
     sample = Durations(
         requests.compute_durations_s(answered), recurring=requests.compute_durations_s(chosen & requests.in_flight)
     )
-    return sample.repeated(requests.weights(answered)).has_backlog
+    return sample.repeat(requests.weights(answered)).has_backlog
 
 
 def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> WindowStats:

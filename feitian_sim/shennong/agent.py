@@ -1,7 +1,13 @@
 """Per-machine monitoring agent (S2), which sends metric samples and events to subscribers.
 
-The agent registers with the master, and again after each failover; the reply lists all subscriptions. For each
-subscription, it sends one message of samples per period (:mod:`.feeds`, :mod:`.rounds`).
+1. The agent registers with the master, and again after each failover. The reply lists all subscriptions, and the agent
+   keeps one feed for each (:meth:`AgentServer.take`).
+2. Once in each sampling interval (:mod:`.rounds`), it reads each subscribed metric from its machine's Inspector
+   (:meth:`AgentServer.read`).
+3. Each feed aggregates the readings of its period into one numbered message of samples (:mod:`.feeds`).
+4. The agent sends that message straight to the subscriber, and does not wait for an answer: lost samples stay lost.
+
+An event from a local process is different: the agent repeats it until each subscriber has answered.
 """
 
 from __future__ import annotations
@@ -63,18 +69,13 @@ class AgentServer:
         self.heartbeats: Heartbeats | None = None
         self.process = parts.process(machine, AGENT_ROLE, AGENT_PORT)
         self.process.on_start.append(self._start)
-        self.process.serve(SubscriptionList, self._ordered, MAY_NOTIFY)
-        self.process.serve(Event, self._event, MAY_NOTIFY)
+        self.process.serve(SubscriptionList, self._on_subscriptions, MAY_NOTIFY)
+        self.process.serve(Event, self._on_event, MAY_NOTIFY)
         self.daemon = self.process.daemon
         #: Made when all processes of the machine are hosted there.
         self.inspector: Inspector
         # In which round of an interval it reads.
         self._turn = int(parts.sim.stream("shennong.agent", machine.name).uniform() * TURNS)
-
-    @property
-    def incarnation(self) -> int:
-        """The number of times that the agent has started."""
-        return self.daemon.incarnation
 
     def _start(self) -> None:
         self._epoch = self._version = 0
@@ -89,7 +90,90 @@ class AgentServer:
         self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
         self.registration.start()
 
-    # Registration
+    # Samples
+
+    def read(self) -> tuple[Notes, int]:
+        """Read each metric once. Return the messages of the feeds whose period ends, and the CPU time in nanoseconds."""
+        now_ns = self.sim.now
+        interval = self._rounds.interval
+        reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
+        notes = []
+        for name, feed in self._feeds.items():
+            values = feed.add_reading(reading, interval)
+            if values:
+                number = self._sent.get(name, 0) + 1
+                self._sent[name] = number
+                clock_ns = self.machine.clock.wall_ns
+                samples = Samples(self.number, self.incarnation, name, number, clock_ns, values, now_ns)
+                notes.append((feed.subscription.address, samples))
+        return notes, self._config.read_cpu * sum(map(len, reading.values()))
+
+    def send(self, notes: Notes, cpu_ns: int) -> None:
+        """Spend ``cpu_ns`` on the machine's CPU, then send each message to its subscriber."""
+        self.machine.cpu.submit(cpu_ns, self.owner, self._send, notes, cpu_ns)
+
+    def _send(self, notes: Notes, cpu_ns: int) -> None:
+        self._count(notes, cpu_ns)
+        for address, samples in notes:
+            self.process.endpoint.notify(address, samples)
+
+    def charge(self, notes: Notes, cpu_ns: int) -> None:
+        """Charge the machine for the reading and for messages that travel in a batch, in place of :meth:`send`."""
+        account = self.machine.account
+        assert account is not None, "machines that are watched keep accounts"
+        account.charge_work(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
+
+    def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
+        """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
+        self._costs.cpu_ns += cpu_ns
+        sizes = [wire_bytes(samples) for _, samples in notes]
+        for (_, samples), size_bytes in zip(notes, sizes, strict=True):
+            self._costs.record_sent(len(samples.values), size_bytes)
+        if self.sim.facts.wants(SamplesSent):
+            for _, samples in notes:
+                self.sim.emit(SamplesSent(self.machine.name, self.incarnation, samples.subscription, samples.number))
+        return sizes
+
+    # Subscriptions
+
+    def take(self, update: SubscriptionList) -> bool:
+        """Replace the agent's subscriptions with ``update``. Return False, changing nothing, if they are stale."""
+        if (update.epoch, update.version) < (self._epoch, self._version):
+            return False
+        self._epoch, self._version = update.epoch, update.version
+        wanted = {subscription.name: subscription for subscription in update.subscriptions}
+        for name, feed in list(self._feeds.items()):
+            if wanted.get(name) != feed.subscription:
+                feed.is_followed = False
+                del self._feeds[name]
+        for name, subscription in wanted.items():
+            if name not in self._feeds:
+                self._feeds[name] = self._create_feed(subscription)
+        metrics = dict.fromkeys(wanted.metric for feed in self._feeds.values() for wanted in feed.subscription.wanted)
+        self._readers = {metric: self._readers.get(metric) or self.inspector.create_reader(metric) for metric in metrics}
+        if self.sim.facts.wants(Followed):
+            names = ",".join(feed.subscription.name for feed in self._feeds.values())
+            self.sim.emit(Followed(self.machine.name, self.incarnation, update.epoch, update.version, names))
+        return True
+
+    def _on_subscriptions(self, call: IncomingCall) -> None:
+        self.take(call.message)
+        call.reply(Taken())
+
+    def _create_feed(self, subscription: Subscription) -> Feed:
+        places = []
+        for wanted in subscription.wanted:
+            names = self.inspector.subjects(wanted.metric)
+            chosen = [place for place, name in enumerate(names) if selects(wanted.where, name)]
+            places.append(None if len(chosen) == len(names) else chosen)
+        return Feed(subscription, places, max(1, subscription.period_ns // self._config.inspect))
+
+    @property
+    def subscriptions(self) -> tuple[Subscription, ...]:
+        """The subscriptions for which this agent currently sends samples and events."""
+        return tuple(feed.subscription for feed in self._feeds.values())
+
+    # Registration with the master
 
     def hello(self) -> Hello:
         """Return the registration message for the master."""
@@ -107,109 +191,33 @@ class AgentServer:
         """The master's epoch, or 0 if the agent must re-register."""
         return reply.epoch
 
-    # Subscriptions
-
-    def _ordered(self, call: IncomingCall) -> None:
-        self.take(call.message)
-        call.reply(Taken())
-
-    def take(self, update: SubscriptionList) -> bool:
-        """Replace the agent's subscriptions with ``update``. Return False, changing nothing, if they are stale."""
-        if (update.epoch, update.version) < (self._epoch, self._version):
-            return False
-        self._epoch, self._version = update.epoch, update.version
-        wanted = {subscription.name: subscription for subscription in update.subscriptions}
-        for name, feed in list(self._feeds.items()):
-            if wanted.get(name) != feed.subscription:
-                feed.is_followed = False
-                del self._feeds[name]
-        for name, subscription in wanted.items():
-            if name not in self._feeds:
-                self._feeds[name] = self._feed(subscription)
-        metrics = dict.fromkeys(wanted.metric for feed in self._feeds.values() for wanted in feed.subscription.wanted)
-        self._readers = {metric: self._readers.get(metric) or self.inspector.reader(metric) for metric in metrics}
-        if self.sim.facts.wants(Followed):
-            names = ",".join(feed.subscription.name for feed in self._feeds.values())
-            self.sim.emit(Followed(self.machine.name, self.incarnation, update.epoch, update.version, names))
-        return True
-
-    def _feed(self, subscription: Subscription) -> Feed:
-        places = []
-        for wanted in subscription.wanted:
-            names = self.inspector.subjects(wanted.metric)
-            chosen = [place for place, name in enumerate(names) if selects(wanted.where, name)]
-            places.append(None if len(chosen) == len(names) else chosen)
-        return Feed(subscription, places, max(1, subscription.period_ns // self._config.inspect))
-
     @property
-    def subscriptions(self) -> tuple[Subscription, ...]:
-        """The subscriptions for which this agent currently sends samples and events."""
-        return tuple(feed.subscription for feed in self._feeds.values())
-
-    # Samples
+    def incarnation(self) -> int:
+        """The number of times that the agent has started."""
+        return self.daemon.incarnation
 
     @property
     def owner(self) -> Owner:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
+        """The agent's process."""
         return self.process.owner
-
-    def read(self) -> tuple[Notes, int]:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        now_ns, interval = self.sim.now, self._rounds.interval
-        reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
-        notes = []
-        for name, feed in self._feeds.items():
-            values = feed.samples(reading, interval)
-            if values:
-                number = self._sent[name] = self._sent.get(name, 0) + 1
-                clock_ns = self.machine.clock.wall_ns
-                samples = Samples(self.number, self.incarnation, name, number, clock_ns, values, now_ns)
-                notes.append((feed.subscription.address, samples))
-        return notes, self._config.read_cpu * sum(map(len, reading.values()))
-
-    def send(self, notes: Notes, cpu_ns: int) -> None:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        self.machine.cpu.submit(cpu_ns, self.owner, self._send, notes, cpu_ns)
-
-    def _send(self, notes: Notes, cpu_ns: int) -> None:
-        self._count(notes, cpu_ns)
-        for address, samples in notes:
-            self.process.endpoint.notify(address, samples)
-
-    def charge(self, notes: Notes, cpu_ns: int) -> None:
-        """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
-        account = self.machine.account
-        assert account is not None, "machines that are watched keep accounts"
-        account.did(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
-
-    def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
-        """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
-        self._costs.cpu_ns += cpu_ns
-        sizes = [wire_bytes(samples) for _, samples in notes]
-        for (_, samples), size_bytes in zip(notes, sizes, strict=True):
-            self._costs.sent(len(samples.values), size_bytes)
-        if self.sim.facts.wants(SamplesSent):
-            for _, samples in notes:
-                self.sim.emit(SamplesSent(self.machine.name, self.incarnation, samples.subscription, samples.number))
-        return sizes
 
     # Events
 
-    def _event(self, call: IncomingCall) -> None:
+    def _on_event(self, call: IncomingCall) -> None:
         """Forward an event from a local process to the subscribers whose patterns match its name."""
         event: Event = call.message
         for feed in self._feeds.values():
             if any(fnmatchcase(event.name, pattern) for pattern in feed.subscription.events):
-                self._pass_on(feed, event)
+                self._forward(feed, event)
         call.reply(Taken())
 
-    def _pass_on(self, feed: Feed, event: Event) -> None:
+    def _forward(self, feed: Feed, event: Event) -> None:
         notify = partial(self.process.endpoint.call, feed.subscription.address, event, CALL_NS)
         follows = partial(getattr, feed, "is_followed")
         send_until_answered(self.process.owner, notify, SECOND, is_needed=follows, longest_pause_ns=_LONGEST_PAUSE_NS)
 
 
-def reporting_of(agents: Sequence[AgentServer]) -> Reporting:
+def build_reporting(agents: Sequence[AgentServer]) -> Reporting:
     """Build the registry of the entities (machines, disks, processes) that these agents monitor."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]
