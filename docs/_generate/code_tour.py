@@ -27,7 +27,9 @@ _TRANSCRIPTS = "tests/support/paxos/stories"
 _MAX_EXCERPT_LINES = 20
 _MAX_ARROWS = 30
 
-_EXCERPT = re.compile(r"^::: (?P<path>\S+\.py):(?P<name>\S+)(?:\n +from: (?P<first>.+)\n +to: (?P<last>.+))?$", re.MULTILINE)
+_EXCERPT = re.compile(
+    r"^::: (?P<path>\S+\.py):(?P<name>\S+)(?:\n +from: (?P<first>.+)\n +to: (?P<last>.+))?$", re.MULTILINE
+)
 _RUN = re.compile(r"```yaml\n(?P<scenario># (?P<file>\S+)\n[^`]+)```\n\n```sh\n(?P<commands>[^`]+)```\n\n::: diagram")
 _ARROW = re.compile(r"^ +p\d+-", re.MULTILINE)
 
