@@ -1,14 +1,18 @@
-"""Write the generated pages, and print those that changed: ``make pages``."""
+"""Write the generated pages and the schema of scenarios, and print the files that changed: ``make generate``."""
 
 from __future__ import annotations
 
 import argparse
+import json
 import sys
 from pathlib import Path
+
+from feitian_sim.scenario.reference.schema import scenario_schema
 
 from . import MARK, gallery, glossary, reference, validation
 
 DOCS = Path(__file__).resolve().parents[1]
+SCHEMA = DOCS.parent / "scenarios" / "feitian.schema.json"
 
 
 def render_pages() -> dict[Path, str]:
@@ -28,12 +32,15 @@ def read_pages() -> dict[Path, str]:
 
 
 def main() -> int:
-    """Write or remove the outdated pages; returns the exit code."""
+    """Write or remove the outdated files; returns the exit code."""
     parser = argparse.ArgumentParser(prog="python -m docs._generate", description=__doc__)
-    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page is outdated")
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a file is outdated")
     options = parser.parse_args()
     stored = read_pages()
     current = render_pages()
+    if SCHEMA.exists():
+        stored[SCHEMA] = SCHEMA.read_text(encoding="utf-8")
+    current[SCHEMA] = json.dumps(scenario_schema(), indent=2, ensure_ascii=False) + "\n"
     outdated = sorted(path for path in stored | current if stored.get(path) != current.get(path))
     for path in outdated:
         print(path.relative_to(DOCS.parent))

@@ -2,8 +2,9 @@
 
 A fault has a *trigger* (once, periodic, a rate or a distribution per target, a trace), a *target* (roles, racks,
 machines, disks, switches, links) and an *effect* on the hardware. Each fault kind is a class in :mod:`.kinds.machines`,
-:mod:`.kinds.disks`, :mod:`.kinds.networks`, etc., and is registered in :mod:`.config`. :mod:`.targets` resolves a target
-to part names, and rejects a target that matches nothing when the scenario is read.
+:mod:`.kinds.disks`, :mod:`.kinds.networks`, etc., and is registered in :mod:`.config`. Its ``traits`` say all that other
+packages know about it, such as whether it destroys data. :mod:`.targets` resolves a target to part names,
+and rejects a target that matches nothing when the scenario is read.
 
 :mod:`.severity` randomises an option for each injection. :mod:`.timing` turns a trigger into injection times. Its random
 numbers are keyed by fault, target and injection number, so two policies face the same failures.

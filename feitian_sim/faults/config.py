@@ -5,9 +5,11 @@ The ids of the kinds are part of the scenario format.
 
 from __future__ import annotations
 
-from typing import Annotated
+from collections.abc import Mapping
+from typing import Annotated, get_args
 
 from feitian_sim.faults.custom import FaultReference
+from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.kinds import (
     clocks,
     connections,
@@ -24,6 +26,7 @@ from feitian_sim.faults.kinds import (
     random_delays,
     rpc_failures,
 )
+from feitian_sim.kernel.fault_traits import register_traits
 from feitian_sim.kernel.settings.deferred import Deferred
 
 #: Any fault of a scenario: one line for each kind.
@@ -84,3 +87,10 @@ FaultConfig = Annotated[
     | clocks.ClockFreeze,
     Deferred(custom=FaultReference),
 ]
+
+#: The class of each built-in kind, by the kind's name.
+FAULT_CLASSES: Mapping[str, type[Fault]] = {
+    get_args(fault_class.model_fields["kind"].annotation)[0]: fault_class
+    for fault_class in get_args(get_args(FaultConfig)[0])
+}
+register_traits({kind: fault_class.traits for kind, fault_class in FAULT_CLASSES.items()})

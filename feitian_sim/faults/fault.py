@@ -22,6 +22,7 @@ from feitian_sim.kernel import (
     StrictModel,
     written,
 )
+from feitian_sim.kernel.fault_traits import FaultTraits
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import Names
 
@@ -186,16 +187,14 @@ class Target(StrictModel, OneValue):
 class Fault(StrictModel):
     """Base class for faults, with a trigger (the fields here), a target and an effect (``inject``).
 
-    To add a kind, subclass this with ``kind``, ``unit`` and ``inject``, and list it in :data:`.config.FaultConfig`.
+    To add a kind, subclass this with ``kind``, ``unit``, ``traits`` and ``inject``, and list it in
+    :data:`.config.FaultConfig`.
     """
 
     #: The kind of part that an injection hits; ``inject`` is given the name of one.
     unit: ClassVar[Unit]
-    #: Whether the master of the file system counts the replicas on a target as lost and has them copied again. The
-    #: estimate of a run's cost reads it.
-    loses_replicas: ClassVar[bool] = False
-    #: Whether a target stops answering although it keeps its data and memory. Warnings about spare domains read it.
-    isolates: ClassVar[bool] = False
+    #: What the rest of the platform knows about this kind. A class that overrides ``inject`` does not inherit it.
+    traits: ClassVar[FaultTraits] = FaultTraits()
     #: Whether it acts on replies as they are sent. Without a delay, ``when`` injects it within the step that fires it.
     intercepts_replies: ClassVar[bool] = False
     #: Whether an injection can be done before its duration is over, or without one. It then calls ``context.finish``.
@@ -233,6 +232,14 @@ class Fault(StrictModel):
         description="at, every: each injection is delayed by a uniform draw up to this. Default 0s.",
     )
 
+    @classmethod
+    def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
+        """Discard inherited traits that describe another ``inject`` than that of this class."""
+        super().__pydantic_init_subclass__(**kwargs)
+        nearest = next(base for base in cls.__mro__ if "traits" in vars(base) or "inject" in vars(base))
+        if "traits" not in vars(nearest):
+            cls.traits = FaultTraits()
+
     @model_validator(mode="after")
     def _one_trigger(self) -> Fault:
         allowed = [name for name in _TRIGGERS if name in type(self).model_fields]
@@ -263,7 +270,7 @@ class Fault(StrictModel):
         """Return whether the processes of ``role`` on a target can stop serving."""
         target = getattr(self, "target", None)
         only_role = target.named_role if self.unit == "role" and target else getattr(self, "among", None)
-        return (self.loses_replicas or self.isolates) and only_role in (None, role)
+        return (self.traits.loses_replicas or self.traits.isolates) and only_role in (None, role)
 
     @property
     def trigger(self) -> str:

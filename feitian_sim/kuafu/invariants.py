@@ -19,14 +19,11 @@ from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel.fault_traits import find_traits
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
     from feitian_sim.kuafu import facts
-
-
-#: Prefixes of the kinds of faults that affect one machine, and no message between two others.
-_LOCAL_FAULTS = ("clock-", "disk-", "machine-", "memory-", "process-")
 
 
 class _FaultStarted(Protocol):
@@ -367,7 +364,7 @@ class OneOutcome(Invariant):
 
     @on("faults.started")
     def _on_injected(self, now_ns: int, fact: _FaultStarted) -> None:
-        self._has_network_fault |= not fact.fault_kind.startswith(_LOCAL_FAULTS)
+        self._has_network_fault |= not find_traits(fact.fault_kind).is_local
 
     @on("hardware.message_left")
     def _left(self, now_ns: int, fact: hardware_facts.MessageLeft) -> None:

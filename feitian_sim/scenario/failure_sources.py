@@ -1,7 +1,7 @@
 """Converts the faults of a scenario into failure sources for the rare-event durability methods.
 
-Every fault is accounted for. It either becomes a source, cannot affect stored data, or is reported as a fault that these
-methods cannot model.
+Every fault is accounted for, by the ``data_effect`` that its class declares. It either becomes a source, cannot affect
+stored data, or is reported as a fault that these methods cannot model.
 """
 
 from __future__ import annotations
@@ -16,11 +16,12 @@ import numpy.typing as npt
 from feitian_sim.faults.cluster_names import Places, places, rack_of
 from feitian_sim.faults.fault import Fault, Traced
 from feitian_sim.faults.kinds.machines import MachineCrash, MachineLoss
-from feitian_sim.faults.kinds.power import RackPowerLoss
+from feitian_sim.faults.kinds.power import RackPdu, RackPowerLoss
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import SECOND, ScenarioError, Stream
 from feitian_sim.kernel.distributions import Constant, Distribution, Exponential
+from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, middles
 from feitian_sim.scenario.load import Loaded
@@ -31,24 +32,6 @@ Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 Unit = Literal["disk", "machine", "rack"]
 
-_DESTROYING = ("disk-fail", "disk-wiped", "machine-loss")
-#: Silent damage, with the number of pieces that one injection damages.
-_DAMAGING = {"disk-sector-error": 1, "disk-bitrot": 1, "disk-lost-write": 1, "disk-misdirect": 2}
-_STOPPING = (
-    "machine-crash", "rack-power-loss", "rack-pdu", "switch-loss", "link-loss", "disk-hang", "process-kill",
-    "process-pause", "zone-loss",
-)  # fmt: skip
-#: Faults that may delay repairs: those that the simulation of years follows, and those that it does not.
-_DELAYING = (
-    "process-restart-storm", "cluster-brownout", "operator-rolling-restart", "network-bandwidth", "network-partition",
-    "network-flap", "disk-slow", "zone-partition",
-)  # fmt: skip
-_IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "network-swizzle", "process-crash-at")
-#: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.
-_HARMLESS = (
-    "clock-", "machine-slow", "process-", "memory-leak", "network-", "disk-torn", "disk-fsync-", "disk-stale-",
-    "random-delay", "rpc-failure",
-)  # fmt: skip
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Steps of the renewal equation, and quantiles from which a distribution function is read.
 _STEPS, _GRID = 16 * BINS, 1 << 17
@@ -86,7 +69,8 @@ def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[Diagnostic]
         # The name by which its draws are keyed, which a change of any fault's kind must not move.
         key = fault.name or (fault.kind if seen.count(fault.kind) == 1 else f"{fault.kind}#{seen.count(fault.kind)}")
         faults.append(fault.model_copy(update={"name": key}))
-        if fault.kind not in _STOPPING or fault.lasting is not None or fault.trigger == "trace" or fault.unit == "role":
+        is_outage = fault.traits.data_effect is DataEffect.OUTAGE
+        if not is_outage or fault.lasting is not None or fault.trigger == "trace" or fault.unit == "role":
             continue
         if isinstance(fault, MachineCrash):
             given = {name: getattr(fault, name) for name in Traced.model_fields}
@@ -116,22 +100,26 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
     for position, fault in enumerate(scenario.faults):
         kind = str(getattr(fault, "kind", type(fault).__name__))
         name = fault.name or f"f{position}-{kind}"
+        effect = fault.traits.data_effect
+        if effect in (DataEffect.UNDECLARED, DataEffect.UNMODELLED_LOSS):
+            unfollowed.append(name)
+            continue
         target = getattr(fault, "target", None)
         of_other_role = fault.unit == "role" and target is not None and target.named_role not in (None, _CHUNK_SERVER)
-        if of_other_role or getattr(fault, "of", None) == "journal":
+        if effect is DataEffect.NONE or of_other_role or getattr(fault, "of", None) == "journal":
             continue
-        if kind not in (*_DESTROYING, *_DAMAGING, *_STOPPING):
-            if kind in (*_DELAYING, *_IGNORED):
-                (delaying if kind in _DELAYING else ignored).append(name)
-            elif not kind.startswith(_HARMLESS):
-                unfollowed.append(name)
+        if effect is DataEffect.DELAY:
+            delaying.append(name)
+            continue
+        if effect is DataEffect.UNMODELLED_DELAY:
+            ignored.append(name)
             continue
         if fault.trigger == "trace":
             traced.append(name)
             sources.append(_of_trace(loaded, fault, name, where, horizon_ns))
             continue
-        destroys = kind not in _STOPPING or bool(getattr(fault, "machine_loss_probability", 0))
-        found = _sources(fault, kind, name, where, horizon_ns, stream.child(name))
+        destroys = effect is not DataEffect.OUTAGE or bool(getattr(fault, "machine_loss_probability", 0))
+        found = _sources(fault, name, where, horizon_ns, stream.child(name))
         if isinstance(found, str):
             (unfollowed if destroys else delaying).append(f"{name} ({found})")
         elif destroys and found and not found[0].injections.any():
@@ -155,11 +143,11 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
     ).injections
     names = where.disks if fault.unit == "disk" else where.servers
     count, member = len(names), _members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where)
-    each = np.full(BINS, len(injections) * _DAMAGING.get(fault.kind, 1) / count / BINS)
+    each = np.full(BINS, len(injections) * fault.traits.damaged_pieces / count / BINS)
     source = Source(name, "loss", fault.unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))
-    if fault.kind not in _STOPPING:
-        if fault.kind in _DAMAGING:
-            return replace(source, effect="damage")
+    if fault.traits.data_effect is DataEffect.DAMAGE:
+        return replace(source, effect="damage")
+    if fault.traits.data_effect is DataEffect.LOSS:
         return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in injections]))
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
     down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in injections])
@@ -182,7 +170,7 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
     return times_ns / SECOND
 
 
-def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
+def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     if fault.when is not None:
         return "it waits for a fact or a message"
@@ -215,26 +203,26 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         source = replace(source, injections=injections / count)
     elif is_burst:
         source = replace(source, domain=np.zeros(count, dtype=np.int64), taken=np.array([len(chosen)]))
-    if kind in _DAMAGING:
+    if fault.traits.data_effect is DataEffect.DAMAGE:
         # One injection hardly ever damages several pieces of one group: each disk is its own failure domain.
-        each = injections * (_DAMAGING[kind] * len(chosen) / count)
+        each = injections * (fault.traits.damaged_pieces * len(chosen) / count)
         return [Source(name, "damage", unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))]
     replace_s = _replace_s(fault)
-    if kind in _DESTROYING:
+    if fault.traits.data_effect is DataEffect.LOSS:
         return [replace(source, replace_s=replace_s)]
     down_ns = np.full(QUANTILES, float(horizon_ns)) if fault.lasting is None else fault.lasting.quantiles(middles(TAILED))
     outage = replace(source, effect="outage", down_s=down_ns / SECOND)
-    if kind != "rack-pdu" and not getattr(fault, "machine_loss_probability", 0):
+    if not isinstance(fault, RackPdu) and not getattr(fault, "machine_loss_probability", 0):
         return [outage]
     if replace_s is not None:
         # The wait for a replacement starts when the power returns.
         replace_s = replace_s + down_ns / SECOND
-    if kind != "rack-pdu" and fault.machine_loss_probability == 1:
+    if not isinstance(fault, RackPdu) and fault.machine_loss_probability == 1:
         return [replace(source, replace_s=replace_s)]
     if is_burst and 1 < len(chosen) < count:
         return "it takes machines of several racks that are redrawn each time"
     machines = _of_machines(outage, member_of, where)
-    if kind == "rack-pdu":
+    if isinstance(fault, RackPdu):
         return [replace(machines, taken=np.maximum(1, (machines.sizes * fault.share + 0.5).astype(np.int64)))]
     return [
         replace(machines, effect="loss", taken=None, chance=fault.machine_loss_probability, replace_s=replace_s),

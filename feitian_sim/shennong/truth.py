@@ -1,7 +1,7 @@
 """Ground truth for alarms: which alarm belongs to which fault, from the facts of a finished run.
 
 A rule *claims* a fault if its ``detects`` names the fault's kind, or a kind that the fault includes
-(:data:`INCLUDED_KINDS`). A rule without ``detects`` claims every fault.
+(``includes`` of its traits). A rule without ``detects`` claims every fault.
 
 An alarm *belongs to* a fault that its rule claims if it was raised for a related component while the fault lasted, or
 later from samples of that time. Up to :data:`GRACE_S` after the fault's end it also does with later samples, unless the
@@ -28,6 +28,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any, NamedTuple
 
+from feitian_sim.kernel.fault_traits import find_traits
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.shennong.metric_catalogue import METRICS
 from feitian_sim.shennong.places import are_two_disks, place_of, places_around
@@ -39,23 +40,6 @@ GRACE_S = 300.0
 CLIENT_RACK = "clients"
 #: The fault kind of a bad release, wherever it runs.
 BAD_RELEASE = "bad-release"
-#: Prefix of the fault kinds that are planned operations.
-_ON_PURPOSE = "operator-"
-#: For a kind of fault, all other kinds whose effect it always has: the machines of a rack without power have crashed.
-INCLUDED_KINDS: dict[str, tuple[str, ...]] = {
-    "zone-loss": ("rack-power-loss", "switch-loss", "machine-crash", "process-kill"),
-    "rack-power-loss": ("switch-loss", "machine-crash", "process-kill"),
-    "rack-pdu": ("machine-crash", "process-kill"),
-    "machine-loss": ("disk-fail", "machine-crash", "process-kill"),
-    "machine-crash": ("process-kill",),
-    "process-crash-at": ("process-kill",),
-    "process-restart-storm": ("process-kill",),
-    "cluster-brownout": ("machine-slow", "process-slow"),
-    "machine-slow": ("process-slow",),
-    "network-flap": ("link-loss",),
-    "network-swizzle": ("network-clog",),
-    "zone-partition": ("network-partition",),
-}
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +58,7 @@ class FaultSeen:
     def is_claimed_by(self, detects: frozenset[str]) -> bool:
         """Return whether a rule with this ``detects`` is meant to notice the fault; an empty one means all faults."""
         kinds = (self.kind, "machine-crash") if self.has_crashed_machine else (self.kind,)
-        return not detects or any(not detects.isdisjoint((kind, *INCLUDED_KINDS.get(kind, ()))) for kind in kinds)
+        return not detects or any(not detects.isdisjoint((kind, *find_traits(kind).includes)) for kind in kinds)
 
     @property
     def last_s(self) -> float:
@@ -151,7 +135,7 @@ def faults_of(tables: Tables) -> list[FaultSeen]:
     found = [
         FaultSeen(kind, target, time_s, _end(ends, fault, target), zones)
         for fault, kind, target, time_s in _rows(tables, "faults.started", "fault", "kind", "target", "time_s")
-        if not kind.startswith(_ON_PURPOSE)
+        if not find_traits(kind).is_planned
     ]
     found = list(_mark_crashes(tables, found))
     found += _bad_releases(tables)

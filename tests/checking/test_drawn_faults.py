@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from pathlib import Path
-from typing import get_args
 
 import pytest
 
 from feitian_sim.experiments.check.failure_scenario import scenario_text
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.faults.config import FaultConfig
+from feitian_sim.faults.config import FAULT_CLASSES
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.faults.swarm.trigger_sampler import TriggerKinds
 from feitian_sim.kernel import ScenarioError
@@ -21,7 +20,8 @@ from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.source.parse import parse
 from tests.support.paths import REPOSITORY
 
-_KINDS = {get_args(fault.model_fields["kind"].annotation)[0] for fault in get_args(get_args(FaultConfig)[0])}
+_KINDS = set(FAULT_CLASSES)
+_REMEDY = "draw each kind in a family of faults/swarm/swarm.py: see the recipe for a fault in CONTRIBUTING.md"
 _CELL = """\
 name: cell
 duration: 1m
@@ -65,7 +65,7 @@ def trigger_kinds() -> TriggerKinds:
 @pytest.mark.slow
 def test_the_default_profile_draws_every_kind():
     generator = _cell("{servers_down: 1, disks_lost: 1}", overrides=_NO_SETTINGS)
-    assert set(generator.fault_kinds) == _KINDS
+    assert set(generator.fault_kinds) == _KINDS, _REMEDY
     assert _drawn(generator, 200) == generator.fault_kinds
 
 
@@ -74,7 +74,7 @@ def test_the_shipped_checks_draw_every_kind():
     platform, fuxi, zones = (
         set(TrialGenerator(load(f"scenarios/check/{name}.yaml")).fault_kinds) for name in ("platform", "fuxi", "zones")
     )
-    assert _KINDS - platform == {"process-launch-fail", "zone-loss", "zone-partition"} <= fuxi | zones
+    assert _KINDS - platform == {"process-launch-fail", "zone-loss", "zone-partition"} <= fuxi | zones, _REMEDY
 
 
 @pytest.mark.slow

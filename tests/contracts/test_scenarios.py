@@ -122,7 +122,7 @@ def _check_or_skip(name: str, output: Path, *, resamples: bool) -> Checked:
 @pytest.mark.slow
 def test_the_committed_schema_is_up_to_date():
     current = json.loads(json.dumps(scenario_schema()))
-    assert read_schema() == current, "run `feitian schema > scenarios/feitian.schema.json`"
+    assert read_schema() == current, "run `make generate`"
 
 
 @pytest.mark.slow

@@ -38,7 +38,7 @@ def test_the_committed_pages_are_current() -> None:
     # In a new process, because other tests register subsystems and faults.
     command = [sys.executable, "-m", "docs._generate", "--check"]
     result = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)
-    assert result.returncode == 0, f"run `make pages`:\n{result.stdout}{result.stderr}"
+    assert result.returncode == 0, f"run `make generate`:\n{result.stdout}{result.stderr}"
 
 
 def test_no_description_cites_a_requirement_id() -> None:

@@ -1,4 +1,4 @@
-"""The recipe for a new fault is one class: its keys, its unit, and what it does. It needs no other table to fire."""
+"""The recipe for a new fault is one class: its keys, unit and traits, and what it does. It fires without any table."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import SECOND, DurationDistribution, FactTables
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 from feitian_sim.scenario import build, load_text
 
 SCENARIO = "{name: heat, duration: 10s, cluster: {racks: 2, machines_per_rack: 2}}"
@@ -20,6 +21,7 @@ class RackOverheat(Fault):
     """The cooling of a rack fails, and its machines throttle their cores."""
 
     unit: ClassVar[Unit] = "rack"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["rack-overheat"] = "rack-overheat"
     target: Target = Field(description="Which racks: rack or power_domain.")
     factor: float = Field(default=4.0, gt=1, description="How many times slower; default 4. Source: this test.")

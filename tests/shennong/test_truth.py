@@ -8,12 +8,10 @@ from collections.abc import Sequence
 import numpy as np
 import pytest
 
-from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, measure_kinds
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.source.schema_walk import branches
 from feitian_sim.shennong.metrics import METRICS
-from feitian_sim.shennong.truth import GRACE_S, INCLUDED_KINDS
+from feitian_sim.shennong.truth import GRACE_S
 
 HOUR = 3600.0
 #: Rule, and the kinds of faults that it means.
@@ -242,13 +240,6 @@ def test_a_brownout_that_cuts_the_power_is_a_crash() -> None:
     faults = [("cluster-brownout", machine, 600.0, 700.0) for machine in ("r1/m1", "r1/m2")]
     values = of(run(faults, [("silent", "r1/m1", 620.0), ("silent", "r1/m2", 620.0)], rules=CRASH_RULE, more=down))
     assert (values["shennong.precision_ratio"], values["shennong.recall_ratio"]) == (0.5, 1.0)
-
-
-def test_included_kinds_exist_and_include_what_these_include() -> None:
-    kinds = {str(branch.tag) for branch in branches(FaultConfig)}
-    for kind, included in INCLUDED_KINDS.items():
-        assert {kind, *included} <= kinds
-        assert all(set(INCLUDED_KINDS.get(other, ())) <= set(included) for other in included)
 
 
 def test_the_grace_ends_with_another_fault_or_a_recovery() -> None:

@@ -14,14 +14,13 @@ from feitian_sim.experiments.answer.failure_domains import FailureDomains, Whole
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
+from feitian_sim.kernel.fault_traits import find_traits
 from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.runtime import trigger_times
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.runtime.decisions import iterate_facts
 
-#: Instantaneous faults whose end, the replacement, comes later: without a replacement they have no window.
-_MOMENTARY = ("disk-fail",)
 _MAX_NAMES = 3
 #: The common faults and the operations in plain words, with one target and with several.
 _PHRASES = {
@@ -93,7 +92,7 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     windows = []
     for started in _iterate_starts(run, trigger_times.FAULT_STARTED):
         own_ends_s = ends_s[started.fault, started.target]
-        is_permanent = not own_ends_s and started.kind not in _MOMENTARY
+        is_permanent = not own_ends_s and not find_traits(started.kind).is_momentary
         end_s = duration_s if is_permanent else started.start_s
         if own_ends_s:
             end_s = own_ends_s.popleft()

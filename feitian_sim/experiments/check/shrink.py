@@ -19,6 +19,8 @@ from feitian_sim.checking.invariant import ASSERTION
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.faults.config import FAULT_CLASSES
+from feitian_sim.faults.kinds.messages import MessageFault
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -167,7 +169,7 @@ class Shrinker:
 
     def _deviations(self) -> None:
         """Replace random message faults with faults on the specific messages they hit, if only a few matter."""
-        rates = [fault for fault in self.best.trial.faults if fault["kind"] in _MESSAGES]
+        rates = [fault for fault in self.best.trial.faults if _hits_random_messages(fault)]
         if not rates or rates == self._tried_rates:
             return
         self._tried_rates = rates
@@ -177,7 +179,7 @@ class Shrinker:
         before = self.best
         affected: list[dict[str, Any]] = []
         self._evaluating(self._generator, before.trial, lambda sim: _record_deviations(sim, affected))
-        others = tuple(fault for fault in before.trial.faults if fault["kind"] not in _MESSAGES)
+        others = tuple(fault for fault in before.trial.faults if not _hits_random_messages(fault))
         if not self._try(replace(before.trial, faults=(*others, *affected))):
             return
         self._faults()
@@ -220,8 +222,9 @@ class Shrinker:
             self._try(replace(trial, duration=f"{enough_ms}ms"))
 
 
-#: Faults that affect single messages at random.
-_MESSAGES = ("network-loss", "network-delay", "network-duplicate", "network-reorder", "network-corrupt")
+def _hits_random_messages(fault: Mapping[str, Any]) -> bool:
+    fault_class = FAULT_CLASSES.get(fault["kind"])
+    return fault_class is not None and issubclass(fault_class, MessageFault)
 
 
 def _names(loads: Sequence[Mapping[str, Any]]) -> list[str]:

@@ -10,14 +10,13 @@ from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, injections, piece_count
 from feitian_sim.scenario.roles import roles
 
 #: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.
 _COPYING_S = 86_400.0
-#: Faults that cut servers off without stopping them.
-_CUTS = ("link-loss", "switch-loss")
 
 
 def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
@@ -70,7 +69,8 @@ def _copied_ratio(fault: Any, scenario: Scenario) -> float:
     """Return the fraction of a fault's occurrences that last long enough to trigger re-replication."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     duration = getattr(fault, "duration", None)
-    if not fault.loses_replicas and fault.kind not in _CUTS:
+    cuts_servers_off = fault.traits.data_effect is DataEffect.OUTAGE and fault.unit in ("link", "switch")
+    if not fault.traits.loses_replicas and not cuts_servers_off:
         return 0.0
     if duration is None:
         return 1.0

@@ -19,6 +19,7 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import TRUE_RATE_PPB, MachineClock
 from feitian_sim.kernel import Duration, DurationDistribution, Timer
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 
 _WHOSE = "Whose clock: machine, rack, power_domain, role, leader or follower."
 #: The wall reading, which may be set; the monotonic one, by which durations are measured; or both.
@@ -31,6 +32,7 @@ class ClockSkew(Fault):
     """A machine's wall clock is off by a constant while the fault lasts; durations are measured correctly."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-skew"]
     target: Target = Field(description=_WHOSE)
     offset: Annotated[Duration, Gt(0), DRAWN] = Field(
@@ -51,6 +53,7 @@ class ClockStep(Fault):
     """A machine's wall clock is stepped once, as by an operator or a time server; the fault ends at once."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-step"]
     target: Target = Field(description=_WHOSE)
     by: Duration = Field(gt=0, description="How far the wall clock jumps, in time units: 1s.")
@@ -68,6 +71,7 @@ class ClockDrift(Fault):
     """
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-drift"]
     target: Target = Field(description=_WHOSE)
     ppm: Annotated[int, Ge(-_MAX_PPM), Le(_MAX_PPM), DRAWN] = Field(
@@ -101,6 +105,7 @@ class ClockStrobe(Fault):
     """The wall clock jumps back and forth between the right and a wrong time; it is right at the end."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-strobe"]
     target: Target = Field(description=_WHOSE)
     by: Duration = Field(gt=0, description="How far the wall clock jumps forwards and back again, in time units: 200ms.")
@@ -144,6 +149,7 @@ class ClockFreeze(Fault):
     """A clock stops, like that of a paused virtual machine that is not informed of the pause."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-freeze"]
     target: Target = Field(description=_WHOSE)
     which: Which = Field(default="both", description="Which reading: wall, monotonic or both; default both.")

@@ -14,6 +14,7 @@ from feitian_sim.faults.fault_context import FaultContext
 from feitian_sim.faults.targets import unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 from feitian_sim.kernel.settings.types import Names
 
 
@@ -21,6 +22,7 @@ class NetworkReset(Fault):
     """An instantaneous fault that resets all connections across a link, as a middlebox might."""
 
     unit: ClassVar[Unit] = "link"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-reset"]
     target: Target = Field(description=LINKS)
 
@@ -44,6 +46,7 @@ class NetworkHalfOpen(Fault):
     """An instantaneous fault in which a machine drops its connections without notifying its peers."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-half-open"]
     target: Target = Field(description="Which machines forget.")
     peer: Names | None = Field(

@@ -5,7 +5,7 @@ The damage of an instantaneous fault remains until it is repaired.
 
 from __future__ import annotations
 
-from typing import ClassVar, Literal
+from typing import Literal
 
 from pydantic import Field
 
@@ -15,6 +15,7 @@ from feitian_sim.faults.kinds.disks import DiskFault
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import Disk
 from feitian_sim.kernel import DurationDistribution
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class ChunkFault(DiskFault):
@@ -42,6 +43,7 @@ def _expect_damage(
 class DiskSectorError(ChunkFault):
     """A latent sector error: some stored data becomes unreadable, which is noticed only when it is read."""
 
+    traits = FaultTraits(data_effect=DataEffect.DAMAGE, is_local=True, batched=Batched.PANGU | Batched.FUXI_ON_PANGU)
     kind: Literal["disk-sector-error"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
@@ -53,6 +55,7 @@ class DiskSectorError(ChunkFault):
 class DiskBitrot(ChunkFault):
     """Silent corruption: one stored piece of data changes; it is noticed when its checksum is verified."""
 
+    traits = FaultTraits(data_effect=DataEffect.DAMAGE, is_local=True, batched=Batched.PANGU | Batched.FUXI_ON_PANGU)
     kind: Literal["disk-bitrot"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
@@ -64,6 +67,7 @@ class DiskBitrot(ChunkFault):
 class DiskTorn(DiskFault):
     """While this fault is active, a machine crash may tear or lose any of the disk's unsynced records."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["disk-torn"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -81,6 +85,7 @@ class DiskLostWrite(DiskFault):
     In a journal it shows as a gap in the sequence numbers; in a chunk replica, as a checksum mismatch.
     """
 
+    traits = FaultTraits(data_effect=DataEffect.DAMAGE, is_local=True, batched=Batched.PANGU)
     kind: Literal["disk-lost-write"]
     of: Literal["journal", "chunk"] | None = Field(
         default=None, description="Which kind of write is lost. Default: drawn among those that are on the disk."
@@ -115,6 +120,12 @@ class DiskLostWrite(DiskFault):
 class DiskMisdirect(ChunkFault):
     """A write meant for one chunk replica lands on another on the same disk; both fail their checksums."""
 
+    traits = FaultTraits(
+        data_effect=DataEffect.DAMAGE,
+        damaged_pieces=2,
+        is_local=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["disk-misdirect"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
@@ -134,6 +145,7 @@ class DiskStaleRead(ChunkFault):
     passes, and the checksum detects the stale data.
     """
 
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["disk-stale-read"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -151,7 +163,12 @@ class DiskStaleRead(ChunkFault):
 class DiskWiped(DiskFault):
     """A disk loses all its data but keeps working: now if its machine is down, otherwise at the next crash."""
 
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.LOSS,
+        loses_replicas=True,
+        is_local=True,
+        batched=Batched.PANGU | Batched.FUXI_ON_PANGU,
+    )
     kind: Literal["disk-wiped"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:

@@ -13,6 +13,7 @@ from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.severity import DRAWN
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import DurationDistribution, Ratio, Size, written
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class DiskFault(Traced):
@@ -28,7 +29,14 @@ class DiskFault(Traced):
 class DiskFail(DiskFault):
     """A disk fails permanently and loses its data; an empty disk replaces it after ``replace_after``."""
 
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.LOSS,
+        loses_replicas=True,
+        is_local=True,
+        is_momentary=True,
+        is_reported_by_hardware=True,
+        batched=Batched.PANGU | Batched.FUXI_ON_PANGU,
+    )
     kind: Literal["disk-fail"]
     replace_after: DurationDistribution | None = Field(
         default=written("7d"),
@@ -63,6 +71,7 @@ class DiskSlow(Traced):
     """A disk reads and writes ``factor`` times slower."""
 
     unit: ClassVar[Unit] = "disk"
+    traits = FaultTraits(data_effect=DataEffect.DELAY, is_local=True, batched=Batched.PANGU | Batched.FUXI_ON_PANGU)
     kind: Literal["disk-slow"]
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -75,6 +84,7 @@ class DiskSlow(Traced):
 class DiskFull(DiskFault):
     """Unrelated data fills the disk, so writes that do not fit are rejected; stored data is not harmed."""
 
+    traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, is_local=True)
     kind: Literal["disk-full"]
     free: Annotated[Size, DRAWN] = Field(
         default=written("0B"), description="Bytes left. Default 0B. Source: ENOSPC means none; own choice of the worst."
@@ -101,7 +111,12 @@ class DiskFull(DiskFault):
 class DiskHang(DiskFault):
     """While the fault lasts, disk IO hangs: it neither completes nor fails."""
 
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        isolates=True,
+        is_local=True,
+        batched=Batched.PANGU | Batched.FUXI_ON_PANGU,
+    )
     kind: Literal["disk-hang"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -114,6 +129,7 @@ class DiskHang(DiskFault):
 class DiskReadonly(DiskFault):
     """While the fault lasts, the disk rejects writes but still serves reads."""
 
+    traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, is_local=True)
     kind: Literal["disk-readonly"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -126,6 +142,7 @@ class DiskReadonly(DiskFault):
 class DiskIoError(DiskFault):
     """While it lasts, a share of small IOs and of chunk reads fails with an error."""
 
+    traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, is_local=True)
     kind: Literal["disk-io-error"]
     share: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of IOs that fail.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -138,6 +155,7 @@ class DiskIoError(DiskFault):
 class DiskFsyncFail(DiskFault):
     """The next sync fails with an error; the unsynced data is marked clean and is lost."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["disk-fsync-fail"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:

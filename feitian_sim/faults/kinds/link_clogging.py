@@ -18,13 +18,14 @@ from feitian_sim.faults.kinds.networks import impair
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, Timer
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class NetworkClog(Fault):
     """A link holds back all traffic without losing any, and releases it when the fault ends."""
 
     unit: ClassVar[Unit] = "link"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, isolates=True)
     kind: Literal["network-clog"]
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -39,6 +40,7 @@ class NetworkSwizzle(Fault):
     """Links are clogged one by one in the first half of the fault, then released in a different order."""
 
     unit: ClassVar[Unit] = "link"
+    traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, includes=("network-clog",))
     kind: Literal["network-swizzle"]
     target: Target = Field(description=LINKS + " mode: fixed or percent draws a part of them.")
     duration: Duration = Field(gt=0, description="From the first clog to the last release.")
@@ -77,7 +79,12 @@ class NetworkFlap(Fault):
     """A link goes down and up again and again."""
 
     unit: ClassVar[Unit] = "link"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY,
+        isolates=True,
+        includes=("link-loss",),
+        batched=Batched.PANGU,
+    )
     kind: Literal["network-flap"]
     target: Target = Field(description=LINKS)
     period: Duration = Field(gt=0, description="From one loss of the link to the next.")

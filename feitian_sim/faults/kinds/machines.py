@@ -14,13 +14,21 @@ from feitian_sim.faults.severity import DRAWN
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import DurationDistribution
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class MachineCrash(Traced):
     """The machine stops at once: processes die, disk caches are lost; it restarts after ``duration``."""
 
     unit: ClassVar[Unit] = "machine"
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_local=True,
+        is_reported_by_hardware=True,
+        includes=("process-kill",),
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["machine-crash"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -34,7 +42,14 @@ class MachineLoss(Traced):
     """A machine and its disks are lost permanently; an empty machine replaces it after ``replace_after``, if set."""
 
     unit: ClassVar[Unit] = "machine"
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.LOSS,
+        loses_replicas=True,
+        is_local=True,
+        is_reported_by_hardware=True,
+        includes=("disk-fail", "machine-crash", "process-kill"),
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["machine-loss"]
     replace_after: DurationDistribution | None = Field(
         default=None, description="Until a new machine with empty disks is in. Default: never."
@@ -78,6 +93,12 @@ class MachineSlow(Traced):
     """A gray failure: all computation on the machine takes ``factor`` times as long."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(
+        data_effect=DataEffect.NONE,
+        is_local=True,
+        includes=("process-slow",),
+        batched=Batched.FUXI,
+    )
     kind: Literal["machine-slow"]
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -95,6 +116,7 @@ class ProcessLaunchFail(Fault):
     """
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-launch-fail"]
     target: Target = Field(description="Which machines.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)

@@ -17,6 +17,7 @@ from feitian_sim.faults.severity import DRAWN, highest
 from feitian_sim.faults.targets import unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 
 _TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "when", "start", "jitter")
 _NAMED = (
@@ -57,6 +58,7 @@ class MessageFault(Fault):
 class NetworkLoss(MessageFault):
     """A link loses a share of messages."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-loss"]
     target: Target = Field(description=LINKS)
     loss: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of messages lost.")
@@ -100,6 +102,7 @@ class NetworkLoss(MessageFault):
 class NetworkDelay(MessageFault):
     """Messages over a link take longer."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-delay"]
     target: Target = Field(description=LINKS)
     delay: Annotated[Duration, Gt(0), DRAWN] = Field(description="Added to each affected message, one way.")
@@ -136,6 +139,7 @@ class NetworkDelay(MessageFault):
 class NetworkDuplicate(MessageFault):
     """Some messages over a link are delivered a second time, later."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-duplicate"]
     target: Target = Field(description=LINKS)
     share: Ratio = Field(gt=0, description="Share of messages of which a copy is made.")
@@ -156,6 +160,7 @@ class NetworkDuplicate(MessageFault):
 class NetworkReorder(MessageFault):
     """Some messages over a link are held back while later ones overtake them."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-reorder"]
     target: Target = Field(description=LINKS)
     share: Ratio = Field(gt=0, description="Share of messages that are held back.")
@@ -176,6 +181,7 @@ class NetworkReorder(MessageFault):
 class NetworkCorrupt(MessageFault):
     """A bit flips in some messages over a link; the receiver detects it by the checksum and drops them."""
 
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-corrupt"]
     target: Target = Field(description=LINKS)
     share: Ratio = Field(gt=0, description="Share of messages in which a bit flips.")
@@ -194,6 +200,7 @@ class NetworkMessage(Fault):
     """
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-message"]
     source: str = Field(description="The machine that sends it: r0/m0.")
     target: str = Field(description="The machine to which it is sent: r1/m0.")

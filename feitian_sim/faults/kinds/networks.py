@@ -14,13 +14,19 @@ from feitian_sim.faults.fault_context import FaultContext, LinkEffect, Undo
 from feitian_sim.faults.severity import DRAWN
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import DurationDistribution, Ratio
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class SwitchLoss(Fault):
     """A switch stops forwarding; machines behind it run on, unreachable."""
 
     unit: ClassVar[Unit] = "switch"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        isolates=True,
+        is_reported_by_hardware=True,
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["switch-loss"]
     target: Target = Field(description="Which switches: switch, or rack for its top-of-rack switch.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -35,7 +41,7 @@ class LinkLoss(Fault):
     """A link goes down."""
 
     unit: ClassVar[Unit] = "link"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(data_effect=DataEffect.OUTAGE, isolates=True, batched=Batched.PANGU | Batched.FUXI)
     kind: Literal["link-loss"]
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -49,6 +55,7 @@ class NetworkBandwidth(Fault):
     """A link runs at a share of its bandwidth (a bad cable, a port that fell back to a lower speed)."""
 
     unit: ClassVar[Unit] = "link"
+    traits = FaultTraits(data_effect=DataEffect.DELAY, batched=Batched.PANGU | Batched.FUXI_ON_PANGU)
     kind: Literal["network-bandwidth"]
     target: Target = Field(description=LINKS)
     factor: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of the bandwidth that is left.")

@@ -14,6 +14,7 @@ from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.kinds.processes import ProcessFault
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Stream, written
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class OperatorRollingRestart(ProcessFault):
@@ -26,6 +27,12 @@ class OperatorRollingRestart(ProcessFault):
     """
 
     finishes: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY,
+        loses_replicas=True,
+        is_planned=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["operator-rolling-restart"]
     target: Target = Field(description="Whose processes: needs role; mode: all.")
     down: Duration = Field(

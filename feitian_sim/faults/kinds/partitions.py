@@ -15,6 +15,7 @@ from feitian_sim.faults.targets import candidates, members_of, unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.settings.types import Names
 
@@ -27,7 +28,7 @@ class NetworkPartition(Fault):
     """Splits the machines into sides that cannot reach each other; traffic within a side is unaffected."""
 
     unit: ClassVar[Unit] = "groups"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(data_effect=DataEffect.DELAY, isolates=True, batched=Batched.PANGU)
     kind: Literal["network-partition"]
     split: Literal["one", "majority", "racks", "ring", "bridge", "link"] | None = Field(
         default=None,
@@ -174,7 +175,12 @@ class ZonePartition(Fault):
     """A zone, with its client machines, is cut off from all other zones; traffic within it is unaffected."""
 
     unit: ClassVar[Unit] = "zone"
-    isolates: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY,
+        isolates=True,
+        includes=("network-partition",),
+        batched=Batched.PANGU,
+    )
     kind: Literal["zone-partition"]
     target: Target = Field(description="Which zones: zone. Each is cut off by itself.")
     direction: Literal["both", "out", "in"] = Field(

@@ -15,13 +15,20 @@ from feitian_sim.faults.targets import select
 from feitian_sim.faults.timing import Streams, lasting_ns
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, written
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class RackPowerLoss(Fault):
     """All machines of a rack (or of all racks of a power domain or zone), and its switch, lose power at once."""
 
     unit: ClassVar[Unit] = "rack"
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_reported_by_hardware=True,
+        includes=("switch-loss", "machine-crash", "process-kill"),
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["rack-power-loss"]
     target: Target = Field(description="Which racks: rack, power_domain or zone.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -81,6 +88,13 @@ class ZoneLoss(RackPowerLoss):
     The zone's client machines represent users, who do not go away: they keep running and use the other zones.
     """
 
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_reported_by_hardware=True,
+        includes=("rack-power-loss", "switch-loss", "machine-crash", "process-kill"),
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["zone-loss"]  # type: ignore[assignment]
     target: Target = Field(description="Which zones: zone.")
     by: Literal["zone"] = Field(default="zone", description="What the target's mode draws: whole zones. Default zone.")
@@ -90,7 +104,12 @@ class RackPdu(Fault):
     """A power strip (PDU) fails: a random subset of a rack's machines loses power; the others keep running."""
 
     unit: ClassVar[Unit] = "rack"
-    loses_replicas: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        includes=("machine-crash", "process-kill"),
+        batched=Batched.PANGU | Batched.FUXI,
+    )
     kind: Literal["rack-pdu"]
     target: Target = Field(description="Which racks: rack, power_domain or zone.")
     share: float = Field(
@@ -123,6 +142,9 @@ class ClusterBrownout(Fault):
     """
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY, includes=("machine-slow", "process-slow"), batched=Batched.PANGU | Batched.FUXI
+    )
     kind: Literal["cluster-brownout"]
     target: Target | None = Field(default=None, description="Which machines; default: all servers.")
     factor: float = Field(

@@ -17,13 +17,13 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import Daemon
 from feitian_sim.hardware.disk.disk import SyncPoint
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner, Stream, written
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class ProcessFault(Fault):
     """Base class for faults that target the processes of a role, its leader or its followers."""
 
     unit: ClassVar[Unit] = "role"
-    loses_replicas: ClassVar[bool] = True
 
     @model_validator(mode="after")
     def _names_a_process(self) -> Self:
@@ -72,6 +72,12 @@ def _is_any_before(times_ns: list[int], end_ns: float) -> bool:
 class ProcessKill(ProcessFault):
     """A process dies; its machine stays up, so peers notice at once (connection reset)."""
 
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_local=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-kill"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     restart_after: DurationDistribution | None = Field(
@@ -103,6 +109,12 @@ class ProcessPause(ProcessFault):
     ``kuafu.proxy`` holds all messages from and to the processes of its machine.
     """
 
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_local=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-pause"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -128,6 +140,12 @@ class ProcessCrashAt(ProcessFault):
     """
 
     finishes: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.UNMODELLED_DELAY,
+        loses_replicas=True,
+        is_local=True,
+        includes=("process-kill",),
+    )
     kind: Literal["process-crash-at"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
@@ -189,8 +207,8 @@ class ProcessCrashAt(ProcessFault):
 class ProcessReplyLoss(ProcessFault):
     """A process executes requests, but its replies are lost: each caller gets a connection reset and may retry."""
 
-    loses_replicas: ClassVar[bool] = False
     intercepts_replies: ClassVar[bool] = True
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-reply-loss"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     duration: DurationDistribution | None = Field(
@@ -213,7 +231,7 @@ class ProcessSlow(ProcessFault):
     Other processes on the machine run at normal speed, but may wait longer for a free CPU core.
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-slow"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
@@ -234,7 +252,7 @@ class ProcessRunaway(ProcessFault):
     Its normal work continues, and shares the remaining CPU cores with the machine's other processes.
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-runaway"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     cores: int = Field(
@@ -272,7 +290,7 @@ class MemoryLeak(ProcessFault):
     When the machine's memory is full, its operating system kills the process that uses the most (OOM kill).
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["memory-leak"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     leak_rate: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
@@ -299,6 +317,13 @@ class ProcessRestartStorm(ProcessFault):
     from then on, if it runs at that moment. At the end it is started at once, if it is down.
     """
 
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY,
+        loses_replicas=True,
+        is_local=True,
+        includes=("process-kill",),
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-restart-storm"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     interval: Duration = Field(

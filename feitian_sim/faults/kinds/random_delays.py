@@ -17,6 +17,7 @@ from feitian_sim.faults.swarm.fault_sampler import FaultSampler, Line
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 
 Point = Literal["sync", "reply", "timer"]
 #: Share of the seeds that have delays at one kind of point.
@@ -27,6 +28,7 @@ class RandomDelay(Fault):
     """Some of a machine's disk syncs, replies or timers are late, each by a random time; none after the fault ends."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["random-delay"]
     target: Target = Field(description="On which machines: machine, rack, power_domain, role, leader or follower.")
     point: Point = Field(

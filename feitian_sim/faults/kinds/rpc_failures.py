@@ -17,6 +17,7 @@ from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.timing import Streams
 from feitian_sim.faults.triggers import has_role
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 from feitian_sim.kuafu.call import CallError, Request
 from feitian_sim.kuafu.method_stats import method_name
 
@@ -27,6 +28,7 @@ class RpcFailure(Fault):
     """Calls of one message class to the target machines fail or stall; all other calls work."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["rpc-failure"]
     target: Target = Field(description="The machines that serve the calls: machine, rack, role, leader or follower.")
     message: str = Field(description="The class of the requests: pangu.AppendLog.")

@@ -10,21 +10,13 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.loads.config import FuxiTraceLoad
 from feitian_sim.fuxi.ports import JOB_KINDS, TUBO_ROLE
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.fault_traits import Batched, list_batched_kinds
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.traces.reading import estimate_instances
 
-#: The faults that stop machines, slow them down or cut them off.
-FAULTS = (
-    "machine-crash", "machine-loss", "machine-slow", "rack-power-loss", "rack-pdu", "cluster-brownout", "zone-loss",
-    "switch-loss", "link-loss",
-)  # fmt: skip
-#: Beside Pangu, also those that slow transfers down or destroy data.
-DATA_FAULTS = (
-    "disk-fail", "disk-wiped", "disk-slow", "disk-hang", "disk-sector-error", "disk-bitrot", "network-bandwidth",
-)  # fmt: skip
 #: The keys of ``fuxi`` that are about messages, processes or the FuxiMaster's failover.
 IGNORED_KEYS = (
     "session rebuild message admission grace call retry watch watch_margin drain spread unpack services disable "
@@ -69,7 +61,7 @@ def list_omitted_items(
 ) -> Iterator[tuple[KeyPath, str]]:
     """Yield the items that the batched model cannot run beside the subsystems ``sections``, each with the reason."""
     others = _list_neighbors(has_shennong="shennong" in sections)
-    kinds = FAULTS + DATA_FAULTS * ("pangu" in sections)
+    kinds = list_batched_kinds(Batched.FUXI | Batched.FUXI_ON_PANGU if "pangu" in sections else Batched.FUXI)
     for index in range(len(operations)):
         yield ("operations", index), "has no operations"
     for index, load in enumerate(loads):

@@ -16,6 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.kernel.fault_traits import find_traits
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.data.series import Floats, natural_order
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
@@ -47,8 +48,6 @@ STATES = (
     Category("out of service", "empty", "–"),
 )
 _UNDER_FAULT, _DISK_FAILED, _CUT_OFF, DOWN, OFF = range(1, len(STATES))
-#: Faults whose effect is reported by the hardware's own facts.
-_REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "zone-loss", "disk-fail", "switch-loss")
 _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
 
 
@@ -133,7 +132,7 @@ def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]
                 turns.append((time_s, seen[name], kind == ended, name))
         yield from ((time_s, name, state, name, not ends) for time_s, _, ends, name in sorted(turns))
     for number, window in enumerate(fault_windows(run.tables, run.duration_s)):
-        if window.kind not in _REPORTED_BY_HARDWARE and window.end_s > window.start_s:
+        if not find_traits(window.kind).is_reported_by_hardware and window.end_s > window.start_s:
             yield window.start_s, window.target, _UNDER_FAULT, str(number), True
             if window.end_s < run.duration_s:
                 yield window.end_s, window.target, _UNDER_FAULT, str(number), False

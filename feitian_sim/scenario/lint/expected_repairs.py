@@ -72,7 +72,9 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
 def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
     """Return the fraction of all replicas that a fault forces to be re-copied, summed over its occurrences."""
     duration = getattr(fault, "duration", None)
-    if not fault.loses_replicas or (duration is not None and duration.expected() <= scenario.pangu.heartbeat.timeout):
+    if not fault.traits.loses_replicas or (
+        duration is not None and duration.expected() <= scenario.pangu.heartbeat.timeout
+    ):
         return 0.0
     if fault.unit == "role" and _CHUNK_SERVER not in (fault.target.role, fault.target.leader, fault.target.follower):
         return 0.0

@@ -1,4 +1,4 @@
-# The glossary, by section. `feitian explain` reads it, and `make pages` writes docs/explanation/glossary.md from it.
+# The glossary, by section. `feitian explain` reads it, and `make generate` writes docs/explanation/glossary.md from it.
 # synonyms: other names, and well-known relatives. see: keys or metrics that `feitian explain` knows.
 # The rows of the Summary and the resources are not here: labels.py derives them from what the systems declare.
 

@@ -4,20 +4,17 @@ from __future__ import annotations
 
 import json
 from random import Random
-from typing import Any, get_args
+from typing import Any
 
 from feitian_sim.faults.cluster_names import Places
-from feitian_sim.faults.config import FaultConfig
-from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.config import FAULT_CLASSES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario.roles import find_fault_places
 from tests.tools.accuracy.trial import Trial
 
 Node = dict[str, Any]
 
-KINDS: dict[str, type[Fault]] = {
-    get_args(fault.model_fields["kind"].annotation)[0]: fault for fault in get_args(get_args(FaultConfig)[0])
-}
+KINDS = FAULT_CLASSES
 #: The faults start when the services are up, one every two seconds, and last for half a second.
 FIRST_S = 24
 LAST_S = 56

@@ -12,12 +12,12 @@ import json
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, get_args
+from typing import Any
 
 from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 
-from feitian_sim.faults.config import FaultConfig
+from feitian_sim.faults.config import FAULT_CLASSES
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.placement import POLICIES
@@ -35,7 +35,6 @@ DATA = Path(__file__).with_name("data")
 
 _SUBSYSTEMS = {subsystem.name: subsystem for subsystem in SUBSYSTEMS}
 _LOAD_NEEDS = {kind.name: kind.needs for kind in KINDS}
-_FAULTS = {get_args(fault.model_fields["kind"].annotation)[0]: fault for fault in get_args(get_args(FaultConfig)[0])}
 _CODES = ("replicas-2", "replicas-3", "replicas-1", "rs-2-1", "rs-3-2", "rs-1-1", "lrc-2-1-1", "lrc-4-2-1")
 #: Machines with their own names, in racks and zones of different sizes.
 _MACHINE_LISTS = ("three-zones.csv", "three-zones.csv", "two-zones.csv", "uneven-racks.csv")
@@ -447,7 +446,7 @@ def _fault(values: Values, kind: str) -> Node:
     elif kind == "operator-rolling-restart":
         fault["target"] = {"role": values.pick(values.references["role"]), "mode": "all"}
     else:
-        fault["target"] = _target(values, "zone" if kind.startswith("zone-") else _FAULTS[kind].unit)
+        fault["target"] = _target(values, "zone" if kind.startswith("zone-") else FAULT_CLASSES[kind].unit)
     for key in ("duration", "restart_after", "replace_after"):
         if key in properties and (trigger != "at" or values.chance(70)):
             fault[key] = values.time(0.1, 0.01, 0.4)
