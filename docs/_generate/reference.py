@@ -9,7 +9,7 @@ from functools import cache
 from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario.invariants import known_invariants
+from feitian_sim.scenario.invariants import list_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.reference.explain import (
     Explanation,
@@ -175,9 +175,7 @@ def _invariants_page() -> str:
         "faults have ended. An id is accepted wherever a name is. In a terminal: `feitian list invariants` and "
         "`feitian explain ID`.",
     ]
-    for part, invariants in groupby(
-        sorted(known_invariants(), key=lambda item: item.name), lambda item: _part(item.name)
-    ):
+    for part, invariants in groupby(sorted(list_invariants(), key=lambda item: item.name), lambda item: _part(item.name)):
         paragraphs.append(f"## `{part}`")
         for item in invariants:
             kind = "recovery" if item.when == "liveness" else "safety"

@@ -197,7 +197,7 @@ def _coverage_document(coverage: Coverage) -> dict[str, Any]:
 def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything: bool) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
     from feitian_sim.experiments.check.timeouts import checks_recovery
-    from feitian_sim.scenario.invariants import known_invariants
+    from feitian_sim.scenario.invariants import list_invariants
 
     generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
     path = generator.loaded.path
@@ -213,7 +213,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
         if slow := [
-            invariant.id for invariant in known_invariants() if invariant.when == "liveness" and invariant.id in failed
+            invariant.id for invariant in list_invariants() if invariant.when == "liveness" and invariant.id in failed
         ]:
             click.echo(f"note: if {', '.join(slow)} held with a longer check.converge, recovery was slow and not stalled")
     if generator.note:

@@ -63,12 +63,12 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...],
     A rollout that Dayu would reject is shown with its line, as by `feitian lint`.
     """
     from feitian_sim.experiments.rollouts.rollout import Source
-    from feitian_sim.scenario.rollouts import planned
+    from feitian_sim.scenario.rollouts import plan_rollouts
 
     loaded = Source(file, overrides, data).load()
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
-    rollouts = planned(loaded.scenario, config).rollouts
+    rollouts = plan_rollouts(loaded.scenario, config).rollouts
     for warning in loaded.warnings:
         if warning.key.startswith("dayu"):
             click.echo(f"warning: {warning}", err=True)

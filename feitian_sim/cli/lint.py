@@ -92,8 +92,8 @@ def show_command(
     if only_hash:
         click.echo(loaded.config_hash)
     elif as_json:
-        from feitian_sim.scenario.resolved import resolved_data
+        from feitian_sim.scenario.resolved import dump_data
 
-        print_json({"schema_version": 1, "config_hash": loaded.config_hash, "scenario": resolved_data(loaded.scenario)})
+        print_json({"schema_version": 1, "config_hash": loaded.config_hash, "scenario": dump_data(loaded.scenario)})
     else:
         click.echo(loaded.resolved_yaml(), nl=False)

@@ -84,9 +84,9 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
         return [(name, entry.unit, entry.definition) for table in (METRICS, GAUGES) for name, entry in table.items()]
     if kind == "invariants":
-        from feitian_sim.scenario.invariants import known_invariants
+        from feitian_sim.scenario.invariants import list_invariants
 
-        return sorted((item.id, item.name, item.claim) for item in known_invariants())
+        return sorted((item.id, item.name, item.claim) for item in list_invariants())
     if kind == "components":
         return _list_components()
     if kind == "policies":

@@ -120,7 +120,7 @@ class FaultyMessages:
         self._numbers[key] = number + 1
         effects: list[Effect] = []
         if self._injections and not self._injections.keys().isdisjoint(path):
-            effects = self._drawn(f"{sender}>{other}", number, path)
+            effects = self._draw_effects(f"{sender}>{other}", number, path)
         elif not self._named:
             return None
         named = self._named.pop((sender, other, number), None)
@@ -138,7 +138,7 @@ class FaultyMessages:
         delay_ns = sum(effect.delay_ns for effect in effects if effect.effect == "delay")
         return MessageFault(lost, corrupt, delay_ns, tuple(copies))
 
-    def _drawn(self, pair: str, number: int, path: tuple[int, ...]) -> list[Effect]:
+    def _draw_effects(self, pair: str, number: int, path: tuple[int, ...]) -> list[Effect]:
         effects: list[Effect] = []
         for link in path:
             for injection in self._injections.get(link, _NO_INJECTIONS).values():

@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, 
 _READ = "faults.trace_read"
 
 
-def _of_traces(kind: str, tables: Tables) -> float:
+def _count_trace_facts(kind: str, tables: Tables) -> float:
     """Count the facts of ``kind`` that come from trace-driven faults."""
     traced = sorted({str(name) for name in tables.column(_READ, "fault")})
     return float(np.sum(np.isin(tables.column(kind, "fault").astype(str), traced)))
@@ -26,14 +26,14 @@ def ineffective_faults(tables: Tables) -> list[Diagnostic]:
     return [
         create_warning(
             "fault-without-effect",
-            f"fault {fault} had no effect on {target}: {reason}{_hint(tables, target, reason)}",
+            f"fault {fault} had no effect on {target}: {reason}{_advise_on_trigger(tables, target, reason)}",
             subject=str(fault),
         )
         for fault, (target, reason) in sorted(first.items())
     ]
 
 
-def _hint(tables: Tables, target: str, reason: str) -> str:
+def _advise_on_trigger(tables: Tables, target: str, reason: str) -> str:
     """Return advice on a trigger without effect. It is kept out of the reason, which is part of the run's digest."""
     if target == "the emitter":
         return ". Clients are never a party: for a message that a client sends, `party: peer` is the server that gets it"
@@ -44,14 +44,14 @@ def _hint(tables: Tables, target: str, reason: str) -> str:
     return ""
 
 
-def _absorbed(tables: Tables) -> Measured:
-    return _of_traces("faults.absorbed", tables) if tables.count(_READ) else None
+def _count_absorbed_rows(tables: Tables) -> Measured:
+    return _count_trace_facts("faults.absorbed", tables) if tables.count(_READ) else None
 
 
-def _unaccounted(tables: Tables) -> Measured:
+def _count_unaccounted_rows(tables: Tables) -> Measured:
     if not tables.count(_READ):
         return None
-    affected = sum(_of_traces(kind, tables) for kind in ("faults.started", "faults.absorbed"))
+    affected = sum(_count_trace_facts(kind, tables) for kind in ("faults.started", "faults.absorbed"))
     return tables.total(_READ, "rows") - tables.total(_READ, "dropped") - affected
 
 
@@ -116,7 +116,7 @@ METRICS: tuple[Metric, ...] = (
         "faults.trace_no_effect_count",
         "",
         "Failures of traces without effect: faults.absorbed facts of faults that read a trace.",
-        _absorbed,
+        _count_absorbed_rows,
         label="trace failures without effect",
         category="total",
     ),
@@ -126,7 +126,7 @@ METRICS: tuple[Metric, ...] = (
         "Rows of the failure traces that were neither dropped nor injected: faults.trace_rows_count less "
         "faults.trace_dropped_count, less the faults.started and faults.absorbed facts of faults that read a trace. 0 "
         "when every failure of the trace is accounted for.",
-        _unaccounted,
+        _count_unaccounted_rows,
         label="unaccounted failure trace rows",
         category="balance",
     ),

@@ -64,12 +64,12 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
     problems: list[str] = own(where) if own is not None else []
     for caller in (getattr(part, "caller", None) for part in (fault, getattr(fault, "when", None))):
         if caller is not None and caller not in where.roles:
-            problems.append(f"caller: {unknown('role', caller, tuple(where.roles))}")
+            problems.append(f"caller: {describe_unknown('role', caller, tuple(where.roles))}")
     target: Target | str | None = getattr(fault, "target", None)
     if problems or isinstance(target, str):
         return problems
     if target is None:
-        if _drawn_unit(fault) == "rack" and where.unknown_racks:
+        if _get_target_unit(fault) == "rack" and where.unknown_racks:
             return [_describe_unknown_rack(min(where.unknown_racks), where)]
         no_disks = fault.unit == "disk" and not where.disks
         return ["the machines of this cluster have no disks: set cluster.machine.disks"] if no_disks else []
@@ -78,7 +78,7 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
     if target.database is not None:
         return ["target.database needs the role rds.primary, rds.standby or rds.replica in a fault's target.role"]
     problems = _key_problems(fault, target) or _name_problems(target, where)
-    unit = _drawn_unit(fault)
+    unit = _get_target_unit(fault)
     if problems:
         return problems
     names = candidates(target, unit, where)
@@ -98,7 +98,7 @@ def _describe_unknown_rack(rack: str, where: Places) -> str:
     return f"the target includes the rack of the machine {machine}, which is unknown: {FILL_IN_RACKS}, or target machines"
 
 
-def _drawn_unit(fault: Fault) -> Unit:
+def _get_target_unit(fault: Fault) -> Unit:
     """Return the unit that the target's keys and mode refer to."""
     return "zone" if getattr(fault, "by", None) == "zone" else fault.unit
 
@@ -115,10 +115,12 @@ def candidates(target: Target, unit: Unit, where: Places, leader: str | None = N
     if unit == "switch":
         return tuple(name for name in where.switches if _switch_fits(target, name, where))
     if unit == "link":
-        return _links(target, where, leader)
+        return _list_links(target, where, leader)
     machines = dict.fromkeys(name for name in where.machines if _machine_fits(target, name, where, leader))
     if unit == "disk":
-        return tuple(disk for disk in where.disks if machine_of(disk) in machines and _called(target.disk, disk, where))
+        return tuple(
+            disk for disk in where.disks if machine_of(disk) in machines and _matches_name(target.disk, disk, where)
+        )
     return tuple(machines)
 
 
@@ -148,7 +150,7 @@ def _any(patterns: tuple[str, ...] | None, name: str) -> bool:
     return patterns is None or any(fnmatchcase(name, pattern) for pattern in patterns)
 
 
-def _called(patterns: tuple[str, ...] | None, name: str, where: Places) -> bool:
+def _matches_name(patterns: tuple[str, ...] | None, name: str, where: Places) -> bool:
     return patterns is None or any(where.is_called(name, pattern) for pattern in patterns)
 
 
@@ -175,7 +177,7 @@ def _machine_fits(target: Target, machine: str, where: Places, leader: str | Non
         return False
     if not _in_zone(target, machine, where):
         return False
-    return _rack_fits(target, rack_of(machine), where) and _called(target.machine, machine, where)
+    return _rack_fits(target, rack_of(machine), where) and _matches_name(target.machine, machine, where)
 
 
 def _holds_lease(machine: str, role: str, where: Places, leader: str | None) -> bool:
@@ -189,7 +191,7 @@ def _switch_fits(target: Target, switch: str, where: Places) -> bool:
 
 def _link_fits(target: Target, link: str, where: Places, leader: str | None) -> bool:
     """Whether a link has the target's name, and its machine, rack or zone meets the other conditions."""
-    if not _called(target.link, link, where):
+    if not _matches_name(target.link, link, where):
         return False
     part = link.rpartition("/")[0]
     if part in where.zones:
@@ -197,7 +199,7 @@ def _link_fits(target: Target, link: str, where: Places, leader: str | None) -> 
     return _machine_fits(target, part, where, leader)
 
 
-def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]:
+def _list_links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]:
     if target.link is not None:
         return tuple(name for name in where.links if _link_fits(target, name, where, leader))
     if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader", "follower", "party")):
@@ -214,7 +216,7 @@ def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]
 
 
 def _key_problems(fault: Fault, target: Target) -> list[str]:
-    allowed = _KEYS[_drawn_unit(fault)]
+    allowed = _KEYS[_get_target_unit(fault)]
     given = [key for key in _ALL_KEYS if getattr(target, key) is not None]
     kind = getattr(fault, "kind", type(fault).__name__)
     wrong = [f"target.{key} does not go with {kind}: say {' or '.join(allowed)}" for key in given if key not in allowed]
@@ -249,7 +251,7 @@ def _guest_problems(fault: Fault, target: Target, role: str, where: Places) -> l
     if not databases:
         return [f"no database has an {role}: add one in rds.databases, or choose another role"]
     if not members:
-        return [unknown(f"database with an {role}", target.database or "", tuple(dict.fromkeys(databases)))]
+        return [describe_unknown(f"database with an {role}", target.database or "", tuple(dict.fromkeys(databases)))]
     if target.busy:
         return [f"target.busy does not go with {role}, which matches only hosts of members: leave it out"]
     if fault.trigger in ("rate", "distribution") and not fault.correlated:
@@ -269,7 +271,7 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         elif role is not None and role not in where.roles:
             member = role.rpartition(".")[2]
             hint = f"; for the {member} of a role, write {member}: ROLE" if member in ("leader", "follower") else ""
-            problems.append(unknown("role", role, (*where.roles, *where.guest_roles)) + hint)
+            problems.append(describe_unknown("role", role, (*where.roles, *where.guest_roles)) + hint)
     if target.follower is not None and target.follower in where.roles:
         members, wanted = len(where.roles[target.follower]), int(target.value or 1) if target.mode == "fixed" else 1
         if members <= wanted:
@@ -294,27 +296,27 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         for pattern in patterns or ():
             if not any(where.is_called(name, pattern) for name in names):
                 is_label = key == "disk" and "/" not in pattern
-                problems.append(unknown(key, pattern, where.shorten(names) if is_label else names))
+                problems.append(describe_unknown(key, pattern, where.shorten(names) if is_label else names))
     return problems
 
 
-def unknown(what: str, found: str, names: tuple[str, ...]) -> str:
+def describe_unknown(what: str, found: str, names: tuple[str, ...]) -> str:
     """Return an error message for an unknown name, suggesting the closest existing name."""
     if not names:
         return f"there is no {what.replace('_', ' ')} in this scenario, so not {found!r}"
     near = get_close_matches(found, names, n=1)
     hint = f"; did you mean {near[0]}?" if near else ""
-    return f"there is no {what.replace('_', ' ')} {found!r}{hint} (there are {_listed(names)})"
+    return f"there is no {what.replace('_', ' ')} {found!r}{hint} (there are {_format_names(names)})"
 
 
-def _listed(names: Sequence[str]) -> str:
+def _format_names(names: Sequence[str]) -> str:
     if len(names) <= _LISTED:
         return ", ".join(names)
     return f"{', '.join(names[: _LISTED - 1])} ... {names[-1]}, {len(names)} in all"
 
 
 def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> list[str]:
-    unit = {"role": "process", "groups": "machine"}.get(fault.unit, _drawn_unit(fault))
+    unit = {"role": "process", "groups": "machine"}.get(fault.unit, _get_target_unit(fault))
     if not names:
         conditions = ", ".join(target.model_dump(exclude_defaults=True, exclude={"mode", "value"}))
         return [
@@ -325,9 +327,9 @@ def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> lis
         # The split draws from all that match, whatever the mode.
         return []
     if len(names) > 1 and target.mode is None:
-        return [f"target matches {len(names)} ({_listed(names)}): add mode: one, all, fixed or percent to it"]
+        return [f"target matches {len(names)} ({_format_names(names)}): add mode: one, all, fixed or percent to it"]
     if target.mode == "fixed" and target.value is not None and target.value > len(names):
-        return [f"target wants {target.value:g}, but only {len(names)} match ({_listed(names)})"]
+        return [f"target wants {target.value:g}, but only {len(names)} match ({_format_names(names)})"]
     return []
 
 

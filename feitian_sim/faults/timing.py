@@ -21,7 +21,7 @@ _NS_PER_S = 1e9
 _BELOW_ONE = 1.0 - 2.0**-53
 
 
-def fixed_injection_ns(fault: Fault, number: int, streams: Streams) -> int | None:
+def find_injection_time_ns(fault: Fault, number: int, streams: Streams) -> int | None:
     """The time of the ``number``-th injection (from 0) of ``at`` or ``every``; None when there is none."""
     if fault.at is not None:
         planned_ns = fault.at if number == 0 else None
@@ -50,7 +50,7 @@ def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: fl
     return int(min(-portable_math.log(1.0 - stream.uniform()) * mean_ns, float(NEVER_NS)))
 
 
-def lasting_ns(duration: DurationDistribution | None, target: str, streams: Streams) -> int | None:
+def draw_duration_ns(duration: DurationDistribution | None, target: str, streams: Streams) -> int | None:
     """Sample this injection's duration, consuming one random number; return None if the fault is permanent."""
     if duration is None:
         return None

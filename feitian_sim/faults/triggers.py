@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from feitian_sim.faults.fault import Fault, When
-from feitian_sim.faults.targets import unknown
+from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import Fact, FactBus, Owner, noop
 from feitian_sim.kuafu.facts import MessageReceived, ReplySent
@@ -46,14 +46,14 @@ def prepare(facts: FactBus, faults: Sequence[Fault]) -> None:
 def watch(facts: FactBus, when: When, daemons: Sequence[Daemon], occurred: Callable[[Fact], None]) -> None:
     """Call ``occurred(fact)`` at each occurrence of what ``when`` waits for."""
 
-    def passed(_: int, fact: MessageReceived | ReplySent) -> None:
+    def on_message(_: int, fact: MessageReceived | ReplySent) -> None:
         if method_name(fact.payload_class) == when.name and has_role(caller_of(fact), when.caller, daemons):
             occurred(fact)
 
     if when.fact is not None:
         facts.subscribe(when.fact, lambda _, fact: occurred(fact))
     else:
-        facts.subscribe(MESSAGE_FACTS[when.key], passed)
+        facts.subscribe(MESSAGE_FACTS[when.key], on_message)
 
 
 def caller_of(fact: MessageReceived | ReplySent) -> Owner:
@@ -66,11 +66,11 @@ def has_role(owner: Owner, role: str | None, daemons: Sequence[Daemon]) -> bool:
     return role is None or any(daemon.role == role and daemon.hosts(owner) for daemon in daemons)
 
 
-def parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:
+def find_parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:
     """Return the ``emitter`` or the ``peer`` parties of a fact. Call it only while the fact is being published."""
     if isinstance(fact, MessageReceived | ReplySent):
         return _first_process(iter([fact.sender if party == "emitter" else fact.receiver]), daemons)
-    emitter = _first_process(_running(), daemons)
+    emitter = _first_process(_iterate_running_owners(), daemons)
     if emitter and party == "emitter":
         return emitter
     # Machines are named alone (r0/m1), with a process (role@r0/m1), a part (r0/m1/d0) or a port (tcp://r0/m1:80).
@@ -82,7 +82,7 @@ def parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:
     return others[:1] if party == "emitter" else others
 
 
-def _running() -> Iterator[Owner]:
+def _iterate_running_owners() -> Iterator[Owner]:
     """Yield the owners of the objects whose methods are on the call stack, innermost first."""
     frame = inspect.currentframe()
     while frame is not None:
@@ -110,7 +110,7 @@ def _first_process(owners: Iterator[Owner], daemons: Sequence[Daemon]) -> list[P
 
 
 @cache
-def declared_facts() -> dict[str, bool]:
+def list_declared_facts() -> dict[str, bool]:
     """Map each kind of fact of this package to whether it is canonical.
 
     The source is searched, because importing every subsystem would take seconds.
@@ -120,7 +120,7 @@ def declared_facts() -> dict[str, bool]:
     return {kind: "canonical=False" not in options for of_file in found for kind, options in of_file}
 
 
-def declared_records(part: str) -> dict[str, str]:
+def list_declared_records(part: str) -> dict[str, str]:
     """Map the name of each message or other record class of the subsystem ``part`` (``nuwa.Write``) to its module."""
     folders = [found for found in (*_PACKAGE.iterdir(), *_PACKAGE.glob("services/*")) if found.name == part]
     # Of two classes with the same name, the one in a module or package of messages wins.
@@ -139,12 +139,12 @@ def name_problem(when: When, own_parts: Sequence[str]) -> str:
     if part in own_parts:
         return ""
     if when.fact is not None:
-        names = [*declared_facts(), *(getattr(kind, "kind", "") for kind in Fact.__subclasses__())]
+        names = [*list_declared_facts(), *(getattr(kind, "kind", "") for kind in Fact.__subclasses__())]
     else:
-        names = list(declared_records(part))
+        names = list(list_declared_records(part))
         if not names:
             return f"there is no message {when.name!r}: write its subsystem and its class, such as pangu.Heartbeat"
     if when.name in names:
         return ""
     alike = sorted({name for name in names if name.startswith(f"{part}.")} or set(filter(None, names)))
-    return unknown("fact" if when.fact else "message", when.name, tuple(alike))
+    return describe_unknown("fact" if when.fact else "message", when.name, tuple(alike))

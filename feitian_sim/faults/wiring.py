@@ -24,9 +24,9 @@ from feitian_sim.faults.kinds.messages import MessageFault
 from feitian_sim.faults.kinds.processes import expect_children
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.targets import candidates
-from feitian_sim.faults.timing import fixed_injection_ns, lasting_ns, time_in_service_ns
+from feitian_sim.faults.timing import draw_duration_ns, find_injection_time_ns, time_in_service_ns
 from feitian_sim.faults.traces.replay import TraceInjection, read_trace
-from feitian_sim.faults.triggers import Party, parties, watch
+from feitian_sim.faults.triggers import Party, find_parties, watch
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.kernel import Fact, Simulation, Stream
 from feitian_sim.kernel.distributions import Constant
@@ -91,7 +91,7 @@ def install(
 def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
     """Return the time spans in which every message must be simulated, even predictable heartbeats."""
     # Where there is an injector, it also applies the faults that affect all messages of a link.
-    spans = [_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
+    spans = [_find_explicit_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
     if any(end_ns > until_ns for _, end_ns in spans):
         return [(0, math.inf)]
     if margin_ns is None:
@@ -105,7 +105,7 @@ def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | N
     return merged
 
 
-def _span(fault: Fault) -> tuple[int, float]:
+def _find_explicit_span(fault: Fault) -> tuple[int, float]:
     """Return the time span in which ``fault`` needs every message simulated; empty for a one-message fault."""
     if fault.trigger == "message":
         return 0, 0
@@ -149,7 +149,7 @@ class InstalledFault:
             case "when":
                 when = self._fault.when
                 assert when is not None
-                watch(self._sim.facts, when, self._context.daemons, partial(self._occurred, when))
+                watch(self._sim.facts, when, self._context.daemons, partial(self._on_occurrence, when))
                 self._sim.final_probes.append(partial(self._report_if_unfired, when))
             case "message":
                 # It takes effect when the message is sent, and emits its facts then.
@@ -167,13 +167,13 @@ class InstalledFault:
     # --- when -------------------------------------------------------------------------------------
 
     def _schedule_fixed(self, number: int) -> None:
-        time_ns = fixed_injection_ns(self._fault, number, self._streams)
+        time_ns = find_injection_time_ns(self._fault, number, self._streams)
         if time_ns is not None:
             self._sim.call_at(time_ns, self._inject_fixed, number)
 
     def _inject_fixed(self, number: int) -> None:
         self._schedule_fixed(number + 1)
-        for target in self._targets():
+        for target in self._select_targets():
             self._inject(target, None)
 
     def _schedule_next(self, target: str, from_ns: int, survived: float | None = None) -> None:
@@ -183,14 +183,14 @@ class InstalledFault:
 
     def _inject_correlated(self, _all: str) -> None:
         self._schedule_next("", self._sim.now)
-        for target in self._targets():
+        for target in self._select_targets():
             self._inject(target, None)
 
     def _create_clocks(self) -> tuple[str, ...]:
         """Return the names of the failure clocks: the targets, or numbers for as many as a dynamic target can have."""
         target: Target | None = getattr(self._fault, "target", None)
         if target is None or not target.is_dynamic:
-            return self._targets()
+            return self._select_targets()
         where = self._context.places()
         names = candidates(target, self._fault.unit, where)
         count = len(self._fault.injection_targets(names, where, self._streams("", "clocks")))
@@ -203,7 +203,7 @@ class InstalledFault:
             return
         # The running clocks stand for the present matches that are in service, in their order.
         running = [name for name, part in self._clocks.items() if part is None]
-        in_service = [part for part in self._targets() if part not in self._clocks.values()]
+        in_service = [part for part in self._select_targets() if part not in self._clocks.values()]
         target = dict(zip(running, in_service, strict=False)).get(clock)
         if target is None:
             self._restart_clock(clock)
@@ -231,7 +231,7 @@ class InstalledFault:
     def _inject_traced(self, injection: TraceInjection) -> None:
         self._inject(injection.target, injection.duration_ns)
 
-    def _occurred(self, when: When, fact: Fact) -> None:
+    def _on_occurrence(self, when: When, fact: Fact) -> None:
         fault, now_ns = self._fault, self._sim.now
         is_late = fault.until is not None and now_ns + when.delay > fault.until
         # Nothing can be scheduled for what a dead process emits while its generators are closed.
@@ -242,7 +242,7 @@ class InstalledFault:
             return
         self._under_way = 1
         party = getattr(getattr(fault, "target", None), "party", None)
-        found = parties(fact, party, self._context.daemons) if party else []
+        found = find_parties(fact, party, self._context.daemons) if party else []
         if fault.intercepts_replies and not when.delay:
             self._inject_triggered(found)
         else:
@@ -250,7 +250,7 @@ class InstalledFault:
 
     def _inject_triggered(self, found: Sequence[Party]) -> None:
         ends = self._fault.lasting is not None or self._fault.finishes
-        for target in self._targets(found):
+        for target in self._select_targets(found):
             self._under_way += ends
             self._inject(target, None, self._one_over if ends else None)
         self._one_over()
@@ -265,7 +265,7 @@ class InstalledFault:
 
     # --- where ------------------------------------------------------------------------------------
 
-    def _targets(self, found: Sequence[Party] = ()) -> tuple[str, ...]:
+    def _select_targets(self, found: Sequence[Party] = ()) -> tuple[str, ...]:
         fault, context = self._fault, self._context
         where = context.places()
         target: Target | None = getattr(fault, "target", None)
@@ -331,7 +331,7 @@ class InstalledFault:
 
     def _inject(self, target: str, duration_ns: int | None, then: Callable[[], None] | None = None) -> None:
         """Inject the fault; ``then`` is called when the target is in service again."""
-        lasting = lasting_ns(self._fault.lasting, target, self._streams)
+        lasting = draw_duration_ns(self._fault.lasting, target, self._streams)
         severity = self._fault.severity(target, self._streams)
         fault = self._fault.model_copy(update=severity) if severity else self._fault
         reason = fault.absorbs(self._context, target)

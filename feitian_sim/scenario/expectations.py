@@ -20,7 +20,7 @@ from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import MetricTable
-from feitian_sim.scenario.renamed import renamed_metric
+from feitian_sim.scenario.renamed import describe_renamed_metric
 
 OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
     "==": operator.eq,
@@ -98,7 +98,7 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
         return Expectation(text, name, match["op"], limit, unit)
     if name.startswith("durability."):
         raise ValueError(
-            renamed_metric(name)
+            describe_renamed_metric(name)
             or f"{name} cannot be an expectation: require nines with `feitian durability FILE --target NINES`, or use a "
             "row of `feitian assess`, such as design.yearly_loss_ratio"
         )

@@ -116,10 +116,10 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
             continue
         if fault.trigger == "trace":
             traced.append(name)
-            sources.append(_of_trace(loaded, fault, name, where, horizon_ns))
+            sources.append(_create_trace_source(loaded, fault, name, where, horizon_ns))
             continue
         destroys = effect is not DataEffect.OUTAGE or bool(getattr(fault, "machine_loss_probability", 0))
-        found = _sources(fault, name, where, horizon_ns, stream.child(name))
+        found = _create_sources(fault, name, where, horizon_ns, stream.child(name))
         if isinstance(found, str):
             (unfollowed if destroys else delaying).append(f"{name} ({found})")
         elif destroys and found and not found[0].injections.any():
@@ -132,7 +132,7 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
     return FailureSources(tuple(sources), tuple(unfollowed), tuple(delaying), tuple(ignored), tuple(traced))
 
 
-def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: int) -> Source:
+def _create_trace_source(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: int) -> Source:
     """Return a source of independent disk or machine failures at the mean rate of a trace.
 
     Raises ScenarioError for an invalid trace.
@@ -142,19 +142,24 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
         fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends
     ).injections
     names = where.disks if fault.unit == "disk" else where.servers
-    count, member = len(names), _members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where)
+    count, member = (
+        len(names),
+        _map_disks_to_members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where),
+    )
     each = np.full(BINS, len(injections) * fault.traits.damaged_pieces / count / BINS)
     source = Source(name, "loss", fault.unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))
     if fault.traits.data_effect is DataEffect.DAMAGE:
         return replace(source, effect="damage")
     if fault.traits.data_effect is DataEffect.LOSS:
-        return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in injections]))
+        return replace(
+            source, replace_s=_compute_replacement_times_s(fault, [injection.duration_ns for injection in injections])
+        )
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
     down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in injections])
     return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
 
 
-def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
+def _compute_replacement_times_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
     """Return quantiles of the time to replace failed hardware, in the form of :attr:`Source.replace_s`.
 
     ``traced_ns`` holds times from a trace, which override ``replace_after``.
@@ -170,17 +175,17 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
     return times_ns / SECOND
 
 
-def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
+def _create_sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     if fault.when is not None:
         return "it waits for a fact or a message"
     names = candidates(fault.target, fault.unit, where)
-    unit = _unit(fault, names)
+    unit = _find_unit(fault, names)
     if unit is None or (unit == "rack" and any(rack_of(unit_name) not in where.racks for unit_name in names)):
         return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
-    times_s = _times_s(fault, horizon_ns) if is_timed else ()
-    injections = _binned(times_s, horizon_ns) if is_timed else _renewals(fault, horizon_ns)
+    times_s = _list_injection_times_s(fault, horizon_ns) if is_timed else ()
+    injections = _count_per_bin(times_s, horizon_ns) if is_timed else _compute_renewals(fault, horizon_ns)
     if injections is None:
         return "its targets fail at the same age"
     # The targets that a mode draws. One without data counts too: it may be drawn in place of one with data.
@@ -193,7 +198,7 @@ def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stre
     member_of = {
         unit_name: position[target] for unit_name, target in zip(names, drawn_as, strict=True) if target in position
     }
-    member, count = _members(member_of, unit, where), len(position)
+    member, count = _map_disks_to_members(member_of, unit, where), len(position)
     if not (member >= 0).any():
         return []
     source = Source(
@@ -207,7 +212,7 @@ def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stre
         # One injection hardly ever damages several pieces of one group: each disk is its own failure domain.
         each = injections * (fault.traits.damaged_pieces * len(chosen) / count)
         return [Source(name, "damage", unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))]
-    replace_s = _replace_s(fault)
+    replace_s = _compute_replacement_times_s(fault)
     if fault.traits.data_effect is DataEffect.LOSS:
         return [replace(source, replace_s=replace_s)]
     down_ns = np.full(QUANTILES, float(horizon_ns)) if fault.lasting is None else fault.lasting.quantiles(middles(TAILED))
@@ -221,7 +226,7 @@ def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stre
         return [replace(source, replace_s=replace_s)]
     if is_burst and 1 < len(chosen) < count:
         return "it takes machines of several racks that are redrawn each time"
-    machines = _of_machines(outage, member_of, where)
+    machines = _split_into_machines(outage, member_of, where)
     if isinstance(fault, RackPdu):
         return [replace(machines, taken=np.maximum(1, (machines.sizes * fault.share + 0.5).astype(np.int64)))]
     return [
@@ -230,7 +235,7 @@ def _sources(fault: Any, name: str, where: Places, horizon_ns: int, stream: Stre
     ]
 
 
-def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
+def _find_unit(fault: Fault, names: Sequence[str]) -> Unit | None:
     """Return the hardware level that a fault takes down: rack for a switch or uplink, machine for a NIC."""
     if fault.unit in ("disk", "machine", "rack"):
         return fault.unit
@@ -239,23 +244,23 @@ def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
     return "rack" if all(name.endswith(("/switch", "/uplink")) and name.count("/") == 1 for name in names) else None
 
 
-def _members(member_of: Mapping[str, int], unit: Unit, where: Places) -> Ints:
+def _map_disks_to_members(member_of: Mapping[str, int], unit: Unit, where: Places) -> Ints:
     """For each disk, return the index in ``member_of`` of its disk, machine or rack, or -1 if absent."""
     parts = {"rack": 1, "machine": 2, "disk": 3}[unit]
     position = {tuple(name.split("/")[:parts]): number for name, number in member_of.items()}
     return np.array([position.get(tuple(disk.split("/")[:parts]), -1) for disk in where.disks], dtype=np.int64)
 
 
-def _of_machines(source: Source, member_of: Mapping[str, int], where: Places) -> Source:
+def _split_into_machines(source: Source, member_of: Mapping[str, int], where: Places) -> Source:
     """Convert a failure source over racks to one over their machines, keeping the failure domains."""
     domain_of = {rack: int(source.domain[member]) for rack, member in member_of.items()}
     machines = [machine for machine in where.servers if rack_of(machine) in domain_of]
     domain = np.array([domain_of[rack_of(machine)] for machine in machines], dtype=np.int64)
-    member = _members({machine: number for number, machine in enumerate(machines)}, "machine", where)
+    member = _map_disks_to_members({machine: number for number, machine in enumerate(machines)}, "machine", where)
     return replace(source, unit="machine", member=member, domain=domain)
 
 
-def _times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
+def _list_injection_times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
     """Return the injection times of an ``at`` or ``every`` fault, up to and including the horizon."""
     if fault.every is None:
         return (fault.at / SECOND,) if fault.at is not None and fault.at <= horizon_ns else ()
@@ -269,12 +274,12 @@ def _times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
     return tuple(time / SECOND for time in times)
 
 
-def _binned(times_s: Sequence[float], horizon_ns: int) -> Floats:
+def _count_per_bin(times_s: Sequence[float], horizon_ns: int) -> Floats:
     bins = np.minimum(np.array(times_s) * SECOND * BINS / horizon_ns, BINS - 1).astype(np.int64)
     return np.bincount(bins, minlength=BINS).astype(np.float64)
 
 
-def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
+def _compute_renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     """Return one target's expected failures per time bin, or None if all targets fail at the same age."""
     last_ns = horizon_ns if fault.until is None else min(horizon_ns, fault.until)
     ages_ns = np.clip(np.arange(BINS + 1) * (horizon_ns / BINS), None, float(last_ns)) - fault.start
@@ -290,7 +295,10 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     if isinstance(lifetime, Exponential) or lifetime.expected() < 16 * step_ns:
         return in_bins_ns / float(lifetime.expected())
     ends_ns: Floats = np.arange(_STEPS + 1, dtype=np.float64) * step_ns
-    again, first = _ending(lifetime, ends_ns), _ending(lifetime, fault.age + ends_ns)
+    again, first = (
+        _compute_end_probabilities(lifetime, ends_ns),
+        _compute_end_probabilities(lifetime, fault.age + ends_ns),
+    )
     if first.max() > _IN_STEP:
         return None
     # The renewal equation. A lifetime that starts within a step ends in one of two later steps.
@@ -302,7 +310,7 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     return in_bins
 
 
-def _ending(lifetime: Distribution, ages_ns: Floats) -> Floats:
+def _compute_end_probabilities(lifetime: Distribution, ages_ns: Floats) -> Floats:
     """Return the probability that a lifetime ends in each age interval, given survival to the first age."""
     shares = (np.arange(_GRID) + 0.5) / _GRID
     ended = np.interp(ages_ns, np.r_[0.0, lifetime.quantiles(shares)], np.r_[0.0, shares])

@@ -13,12 +13,12 @@ from pathlib import Path
 
 from pydantic import BaseModel
 
-from feitian_sim.faults.traces.formats import resolved
+from feitian_sim.faults.traces.formats import resolve_format
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.loader import imported_beside
+from feitian_sim.scenario.plugins.loader import find_local_imports
 
 _READ_AT_ONCE_BYTES = 1 << 20
 #: The keys whose text is the name of a data file.
@@ -33,11 +33,11 @@ def input_hashes(
     for part in parts:
         name = part.reference.rpartition(":")[0]
         found[name] = part.own.source_hash
-        for path in () if part.own.is_in_session else imported_beside(part.file):
-            found[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash(path)
+        for path in () if part.own.is_in_session else find_local_imports(part.file):
+            found[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash_file(path)
     for name in data_file_names(scenario):
         try:
-            found[name] = _hash(find_data_file(name, base_dir, data_dirs))
+            found[name] = _hash_file(find_data_file(name, base_dir, data_dirs))
         except ScenarioError:
             continue
     return dict(sorted(found.items()))
@@ -50,7 +50,7 @@ def data_file_names(scenario: Scenario) -> Iterator[str]:
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
         if trace is not None:
-            yield resolved(trace).file
+            yield resolve_format(trace).file
 
 
 def _files_in(value: object, key: str = "") -> Iterator[str]:
@@ -65,7 +65,7 @@ def _files_in(value: object, key: str = "") -> Iterator[str]:
         yield value
 
 
-def _hash(path: Path) -> str:
+def _hash_file(path: Path) -> str:
     about = path.stat()
     return _hash_of(path, about.st_size, about.st_mtime_ns, about.st_ctime_ns)
 

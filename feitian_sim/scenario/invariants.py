@@ -35,18 +35,18 @@ def invariants_for(
     config: CheckConfig, parts: Collection[str], subsystems: Iterable[Subsystem] = SUBSYSTEMS
 ) -> list[Invariant]:
     """Return the invariants for a scenario's ``parts``: its subsystems, features and workload kinds."""
-    every = _all(config, subsystems)
+    every = _create_invariants(config, subsystems)
     return [invariant for invariant in every if not invariant.needs or any(part in parts for part in invariant.needs)]
 
 
-def known_invariants(subsystems: Iterable[Subsystem] = SUBSYSTEMS) -> list[Invariant]:
+def list_invariants(subsystems: Iterable[Subsystem] = SUBSYSTEMS) -> list[Invariant]:
     """One instance of every invariant, liveness included."""
-    return _all(CheckConfig.model_validate({"liveness": {"after": "1s", "core": ["r0/m0"]}}), subsystems)
+    return _create_invariants(CheckConfig.model_validate({"liveness": {"after": "1s", "core": ["r0/m0"]}}), subsystems)
 
 
-def known_ids() -> tuple[str, ...]:
+def list_invariant_ids() -> tuple[str, ...]:
     """The ids of the built-in invariants."""
-    return tuple(invariant.id for invariant in known_invariants())
+    return tuple(invariant.id for invariant in list_invariants())
 
 
 def ids_and_names(invariants: Iterable[Invariant]) -> tuple[str, ...]:
@@ -56,10 +56,10 @@ def ids_and_names(invariants: Iterable[Invariant]) -> tuple[str, ...]:
 
 def safety_invariants(subsystems: Iterable[Subsystem]) -> list[Invariant]:
     """Return the safety invariants, which must hold even while faults are active."""
-    return [invariant for invariant in _all(CheckConfig(), subsystems) if invariant.when != "liveness"]
+    return [invariant for invariant in _create_invariants(CheckConfig(), subsystems) if invariant.when != "liveness"]
 
 
-def _all(config: CheckConfig, subsystems: Iterable[Subsystem]) -> list[Invariant]:
+def _create_invariants(config: CheckConfig, subsystems: Iterable[Subsystem]) -> list[Invariant]:
     context = InvariantContext(config)
     ordered = sorted(subsystems, key=lambda system: _FIRST.index(system.name) if system.name in _FIRST else len(_FIRST))
     # Shared state subscribes before its users.

@@ -32,7 +32,7 @@ def _has_effect(frame: FrameType | None) -> bool:
 
 
 @contextmanager
-def recording() -> Iterator[dict[tuple[int, str], BaseModel]]:
+def record_reads() -> Iterator[dict[tuple[int, str], BaseModel]]:
     """Record the fields of scenario models that are read in the block, as ``(id(model), field) -> model``."""
     reads: dict[tuple[int, str], BaseModel] = {}
     get = object.__getattribute__

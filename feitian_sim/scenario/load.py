@@ -40,12 +40,12 @@ from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.plugins import custom_parts as own_parts
 from feitian_sim.scenario.plugins.checks import list_likely_mistakes
-from feitian_sim.scenario.plugins.components import check_components, named_by_components
-from feitian_sim.scenario.plugins.custom_items import named_by_items
-from feitian_sim.scenario.plugins.custom_load_code import named_by_loads
+from feitian_sim.scenario.plugins.components import check_components, find_component_classes
+from feitian_sim.scenario.plugins.custom_items import find_item_classes
+from feitian_sim.scenario.plugins.custom_load_code import find_load_classes
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.loader import blaming, reload_classes
-from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
+from feitian_sim.scenario.plugins.loader import reload_classes, report_user_errors
+from feitian_sim.scenario.source.extends import PRESET_FILE, apply_extends, read_extended
 from feitian_sim.scenario.source.fragments import expand_fragments
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
 from feitian_sim.scenario.source.overrides import apply, key_path, merge_value, order_settings, put
@@ -183,11 +183,11 @@ class Loaded:
 
     def resolved_data(self) -> dict[str, Any]:
         """Return the scenario as plain data, with all values written out as in :meth:`resolved_yaml`."""
-        return with_valid_axes(self.scenario, resolved.resolved_data(self.scenario), self.data)
+        return with_valid_axes(self.scenario, resolved.dump_data(self.scenario), self.data)
 
     def resolved_yaml(self) -> str:
         """Return the scenario as YAML with all values written out. Loading the YAML gives the same scenario."""
-        return resolved.resolved_yaml(self.resolved_data())
+        return resolved.format_yaml(self.resolved_data())
 
 
 @exclusive()
@@ -214,10 +214,10 @@ def load(
     file, in_memory = (Path(DICT_NAME), origin) if isinstance(origin, InMemory) else (origin, None)
     source, problems = read_extended(origin, str(path))
     expansion = expand_fragments(source, tuple(overrides), model)
-    own = _own(source)
+    own = _read_labels(source)
     problems = _with_options(source, model, problems, expansion.overrides, seed, runs)
     try:
-        loaded = _checked(source, model, problems, file, origin.parent, data, lint)
+        loaded = _check_and_load(source, model, problems, file, origin.parent, data, lint)
     except ScenarioProblems as error:
         raise ScenarioProblems(map(expansion.locate, error.problems), error.unchecked) from error.__cause__
     warnings = in_order(map(expansion.locate, loaded.warnings))
@@ -231,12 +231,12 @@ def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **opti
     model = scenario_model(tuple(options.pop("subsystems", SUBSYSTEMS)))
     if not isinstance(source.data, dict):
         raise ScenarioProblems([Problem(source.values[()], "a scenario is a mapping of keys to values")])
-    source, problems = extended(source, problems, base_dir / name, name, ())
-    own = _own(source)
+    source, problems = apply_extends(source, problems, base_dir / name, name, ())
+    own = _read_labels(source)
     problems = _with_options(
         source, model, problems, options.pop("overrides", ()), options.pop("seed", None), options.pop("runs", None)
     )
-    return replace(_checked(source, model, problems, Path(name), base_dir, options.pop("data", ())), own=own)
+    return replace(_check_and_load(source, model, problems, Path(name), base_dir, options.pop("data", ())), own=own)
 
 
 def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenario:
@@ -284,7 +284,7 @@ def _format(key: str, value: int | bool) -> str:
     return f"{key}{value}"
 
 
-def _own(source: Source) -> dict[str, Any]:
+def _read_labels(source: Source) -> dict[str, Any]:
     return {key: source.data.get(key, Scenario.model_fields[key].default) for key in _LABELS}
 
 
@@ -308,7 +308,7 @@ def _concerns_the_user(warning: Problem) -> bool:
     return not (warning.position.file.startswith(PRESET_FILE) and "no effect" in warning.message)
 
 
-def _checked(
+def _check_and_load(
     source: Source,
     model: type[Scenario],
     problems: list[Problem],
@@ -331,8 +331,11 @@ def _checked(
     own: tuple[OwnPart, ...] = ()
     unchecked: tuple[Problem, ...] = ()
     if partial_scenario is not None:
-        named = [*own_parts.named_by_parts(partial_scenario), *named_by_loads(partial_scenario, base_dir, folders)]
-        named += [*named_by_items(partial_scenario), *named_by_components(partial_scenario)]
+        named = [
+            *own_parts.find_policy_classes(partial_scenario),
+            *find_load_classes(partial_scenario, base_dir, folders),
+        ]
+        named += [*find_item_classes(partial_scenario), *find_component_classes(partial_scenario)]
         own, wrong = own_parts.find(partial_scenario, base_dir, named)
         if not wrong:
             partial_scenario, wrong = own_parts.with_loaded_code(partial_scenario, own)
@@ -340,7 +343,7 @@ def _checked(
         problems += apply_listed_fill(partial_scenario)
         problems += [] if wrong else _install_listed_groups(partial_scenario)
         # Some rules try out a policy, which may be a user's.
-        with blaming(tuple(part.own for part in own)):
+        with report_user_errors(tuple(part.own for part in own)):
             problems += errors_of(partial_scenario) if lint else metrics_are_known(partial_scenario)
         problems += [*wrong, *check_components(partial_scenario), *_forbidden_files(partial_scenario, base_dir, folders)]
         problems += find_unbatched(partial_scenario.scenario, own) if partial_scenario.scenario.is_batched else []
@@ -351,7 +354,7 @@ def _checked(
         raise ScenarioProblems(problems, unchecked)
     warnings: list[Problem] = []
     if lint:
-        with blaming(tuple(part.own for part in own)):
+        with report_user_errors(tuple(part.own for part in own)):
             warnings += warnings_of(partial_scenario)
         warnings += warn_of_slow_placement(partial_scenario.scenario, own)
         warnings += (Problem(part.position, text, part.key) for part in own for text in list_likely_mistakes(part.own))
@@ -371,12 +374,12 @@ def _checked(
             if position.file.startswith(PRESET_FILE)
         },
         fault_lines=tuple(
-            _line(source.values.get(("faults", index))) for index in range(len(partial_scenario.scenario.faults))
+            _format_line(source.values.get(("faults", index))) for index in range(len(partial_scenario.scenario.faults))
         ),
     )
 
 
-def _line(position: Position | None) -> str:
+def _format_line(position: Position | None) -> str:
     return f"{position.file}:{position.line}" if position is not None and position.line else ""
 
 

@@ -19,7 +19,7 @@ from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, resource_types
 from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
-from feitian_sim.scenario.renamed import renamed_metric
+from feitian_sim.scenario.renamed import describe_renamed_metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -70,7 +70,7 @@ class MetricTable:
         head, _, tail = name.rpartition(".")
         metric = self.find(head)
         if metric is None:
-            raise ValueError(renamed_metric(name) or self._unknown(name))
+            raise ValueError(describe_renamed_metric(name) or self._describe_unknown(name))
         allowed = metric.statistic_names or tuple(STATISTICS)
         if tail not in allowed:
             raise ValueError(f"{head} has no statistic {tail!r}{suggestion(tail, allowed)}")
@@ -98,7 +98,7 @@ class MetricTable:
             raise ValueError(f"{metric.id} is not measured for single kinds of machines or faults (but: {known})")
         return metric.of_kind(kind_of(name)), statistic
 
-    def _unknown(self, name: str) -> str:
+    def _describe_unknown(self, name: str) -> str:
         near = nearest(name, self._by_id)
         if near:
             return f"there is no metric {name!r}; did you mean {near!r}?"
@@ -107,7 +107,9 @@ class MetricTable:
         return f"there is no metric {name!r} (allowed: {shortened(beside or list(self._by_id))})"
 
 
-def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> tuple[Metric, ...]:
+def list_declared_metrics(
+    subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()
+) -> tuple[Metric, ...]:
     """Return all metrics in declaration order, with each subsystem's most important metrics first.
 
     ``kinds`` are the kinds of load whose metrics are included; by default all kinds that these subsystems allow.
@@ -125,22 +127,22 @@ def library(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKin
     def part_for(name: str) -> MetricTable:
         # An id starts with the name of its subsystem. Nuwa also declares the metrics of all replicated logs.
         owners = (name.partition(".")[0], "nuwa")
-        return _table(tuple(subsystem for subsystem in subsystems if subsystem.name in owners))
+        return _create_table(tuple(subsystem for subsystem in subsystems if subsystem.name in owners))
 
     return MetricTable(_Declared(subsystems, kinds), None if kinds else part_for)
 
 
 @cache
-def _table(subsystems: tuple[Subsystem, ...]) -> MetricTable:
-    return MetricTable(declared(subsystems))
+def _create_table(subsystems: tuple[Subsystem, ...]) -> MetricTable:
+    return MetricTable(list_declared_metrics(subsystems))
 
 
 @dataclass(frozen=True, slots=True)
 class _Declared:
-    """The result of :func:`declared`, imported when it is iterated over."""
+    """The result of :func:`list_declared_metrics`, imported when it is iterated over."""
 
     subsystems: tuple[Subsystem, ...]
     kinds: tuple[LoadKind, ...]
 
     def __iter__(self) -> Iterator[Metric]:
-        return iter(declared(self.subsystems, self.kinds))
+        return iter(list_declared_metrics(self.subsystems, self.kinds))

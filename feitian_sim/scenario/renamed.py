@@ -245,7 +245,7 @@ def rename_or_suggestion(name: str, allowed: Collection[str], parent: str = "") 
     return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)
 
 
-def renamed_metric(name: str) -> str | None:
+def describe_renamed_metric(name: str) -> str | None:
     """The error message for an old metric id, with or without a kind or statistic; None for any other name."""
     old = ".".join(without_kind(name).split(".")[:2])
     if old in REMOVED_METRICS:

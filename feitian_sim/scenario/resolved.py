@@ -32,14 +32,14 @@ _NAME = re.compile(r"[a-z][a-z0-9_]*")
 _INHERITING = ((ClusterConfig, "machines"),)
 
 
-def resolved_data(scenario: Scenario) -> dict[str, Any]:
+def dump_data(scenario: Scenario) -> dict[str, Any]:
     """The scenario as plain data with units; keys that are absent by default are left out."""
-    found = _pruned(scenario, scenario.model_dump(mode="json", by_alias=True))
+    found = _prune(scenario, scenario.model_dump(mode="json", by_alias=True))
     assert isinstance(found, dict)
     return found
 
 
-def resolved_yaml(data: Mapping[str, Any]) -> str:
+def format_yaml(data: Mapping[str, Any]) -> str:
     """Resolved data as YAML."""
     yaml = YAML(typ="safe", pure=True)
     yaml.default_flow_style = False
@@ -61,28 +61,28 @@ def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[s
     return sha256(canonical.encode()).hexdigest()[:_HASH_DIGITS]
 
 
-def resolved_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...]:
+def compute_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...]:
     """Return the ``--set`` options that turn the resolved data ``base`` into ``variant``, minus its sweep axes.
 
     The variant's original options are not enough, because a resolved file stores derived values explicitly. Those values
     no longer follow the key from which they were derived.
     """
-    new = resolved_data(variant) | {"sweep": {}, "variants": {}, "conditions": {}, "expected_failures": []}
+    new = dump_data(variant) | {"sweep": {}, "variants": {}, "conditions": {}, "expected_failures": []}
     if "check" in new:
         new["check"]["knobs"] = {}
-    return tuple(setting for key in base | new for setting in _settings(key, base.get(key), new.get(key)))
+    return tuple(setting for key in base | new for setting in _list_settings(key, base.get(key), new.get(key)))
 
 
-def _settings(key: str, old: Any, new: Any) -> Iterator[str]:
+def _list_settings(key: str, old: Any, new: Any) -> Iterator[str]:
     text = json.dumps(new, ensure_ascii=False)
     if text == json.dumps(old, ensure_ascii=False):
         return
     if isinstance(old, dict) and isinstance(new, dict) and _can_set_by_key(old, new):
         for name in new:
-            yield from _settings(f"{key}.{name}", old[name], new[name])
+            yield from _list_settings(f"{key}.{name}", old[name], new[name])
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for index, items in enumerate(zip(old, new, strict=True)):
-            yield from _settings(f"{key}[{index}]", *items)
+            yield from _list_settings(f"{key}[{index}]", *items)
     else:
         if isinstance(old, dict) and isinstance(new, str):
             # A repeated name would keep its options.
@@ -95,7 +95,7 @@ def _can_set_by_key(old: dict[str, Any], new: dict[str, Any]) -> bool:
     return is_same_kind and list(old) == list(new) and all(map(_NAME.fullmatch, new))
 
 
-def _pruned(value: Any, dumped: Any) -> Any:
+def _prune(value: Any, dumped: Any) -> Any:
     """Return ``dumped`` without unset optional keys, and without keys whose values come from a file."""
     if isinstance(value, BaseModel) and isinstance(dumped, dict):
         result, model = dict(dumped), type(value)
@@ -105,8 +105,8 @@ def _pruned(value: Any, dumped: Any) -> Any:
             if name in unused or (inner is None and field.default is None):
                 result.pop(key, None)
             elif key in result and (model, name) not in _INHERITING:
-                result[key] = _pruned(inner, result[key])
+                result[key] = _prune(inner, result[key])
         return result
     if isinstance(value, tuple) and isinstance(dumped, list):
-        return [_pruned(inner, item) for inner, item in zip(value, dumped, strict=True)]
+        return [_prune(inner, item) for inner, item in zip(value, dumped, strict=True)]
     return dumped

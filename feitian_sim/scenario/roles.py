@@ -20,7 +20,7 @@ PROXY_ROLE = "kuafu.proxy"
 
 def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
     """Each role with the names of its machines, in the order of the hardware."""
-    return _placed(scenario, machines_added_later(scenario))
+    return _place_roles(scenario, machines_added_later(scenario))
 
 
 def find_fault_places(scenario: Scenario, plugin_roles: Mapping[str, tuple[str, ...]] | None = None) -> Places:
@@ -49,7 +49,10 @@ def machines_added_later(scenario: Scenario) -> tuple[str, ...]:
     """Return the machines that may be absent at the start of the run. No masters are placed on them."""
     if not scenario.operations:
         return list_spares(scenario)
-    return (*added_later(scenario.operations, places(scenario.cluster, _placed(scenario, ()))), *list_spares(scenario))
+    return (
+        *added_later(scenario.operations, places(scenario.cluster, _place_roles(scenario, ()))),
+        *list_spares(scenario),
+    )
 
 
 def list_absent(scenario: Scenario, run: int = 0) -> tuple[str, ...]:
@@ -66,8 +69,8 @@ def list_spares(scenario: Scenario) -> tuple[str, ...]:
     return tuple(str(name) for names in stated if isinstance(names, list | tuple) for name in names)
 
 
-def _placed(scenario: Scenario, later: tuple[str, ...]) -> Mapping[str, tuple[str, ...]]:
-    layout = _layout(scenario, later)
+def _place_roles(scenario: Scenario, later: tuple[str, ...]) -> Mapping[str, tuple[str, ...]]:
+    layout = _create_layout(scenario, later)
     found = {PROXY_ROLE: tuple(every_machine(None, layout))} if scenario.kuafu.proxies else {}
     configs = scenario.configured()
     for subsystem in scenario.subsystems:
@@ -79,12 +82,12 @@ def _placed(scenario: Scenario, later: tuple[str, ...]) -> Mapping[str, tuple[st
 
 def bare_machines(scenario: Scenario) -> tuple[str, ...]:
     """The machines that start without software, which a subsystem of the scenario installs."""
-    layout, configs = _layout(scenario), scenario.configured()
+    layout, configs = _create_layout(scenario), scenario.configured()
     there = [subsystem for subsystem in scenario.subsystems if subsystem.name in configs]
     return tuple(name for subsystem in there for name in subsystem.bare(configs[subsystem.name], layout))
 
 
-def _layout(scenario: Scenario, later: tuple[str, ...] = ()) -> Layout:
+def _create_layout(scenario: Scenario, later: tuple[str, ...] = ()) -> Layout:
     by_rack: dict[str, list[str]] = {rack: [] for rack in scenario.cluster.rack_names}
     diskless = []
     for name, kind in scenario.cluster.inventory.named():

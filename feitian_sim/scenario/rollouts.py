@@ -15,7 +15,7 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import building_order
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.quorums import tolerated_members
+from feitian_sim.scenario.plugins.quorums import count_tolerated_members
 from feitian_sim.scenario.roles import roles
 
 #: The index of the initial installation, which no command of the scenario requests.
@@ -66,7 +66,7 @@ def dayu_roles(scenario: Scenario, parts: Sequence[OwnPart] = ()) -> tuple[Role,
     if "nuwa" in configs:
         found[_NUWA_AGENT] = servers
     there = [subsystem for subsystem in building_order(scenario.subsystems) if subsystem.name in configs]
-    tolerated = tolerated_members(scenario, parts)
+    tolerated = count_tolerated_members(scenario, parts)
     logs = {role: tolerated.get(role) for subsystem in there for role in subsystem.quorums}
     groups = [*logs, *(role for subsystem in there for role in subsystem.elected)]
     machines_of = {role: frozenset(names) for role, names in found.items()}
@@ -74,7 +74,7 @@ def dayu_roles(scenario: Scenario, parts: Sequence[OwnPart] = ()) -> tuple[Role,
     return platform_roles(placed, [subsystem.name for subsystem in there], groups, logs)
 
 
-def planned(scenario: Scenario, config: DayuConfig, parts: Sequence[OwnPart] = ()) -> RolloutPlans:
+def plan_rollouts(scenario: Scenario, config: DayuConfig, parts: Sequence[OwnPart] = ()) -> RolloutPlans:
     """Plan the rollout of every Dayu command in the scenario."""
     plans = RolloutPlans()
     platform = dayu_roles(scenario, parts)
@@ -102,7 +102,7 @@ def planned(scenario: Scenario, config: DayuConfig, parts: Sequence[OwnPart] = (
                 if order.at < last.at_ns + last.surely_ns:
                     raise PlanRejected(("at",), _still_runs(last))
                 plans.too_soon.append((number, last))
-            last = _planned(number, order, config, installed, platform, packages)
+            last = _plan_rollout(number, order, config, installed, platform, packages)
         except PlanRejected as rejected:
             plans.rejected.append((number, rejected))
             continue
@@ -111,7 +111,7 @@ def planned(scenario: Scenario, config: DayuConfig, parts: Sequence[OwnPart] = (
     return plans
 
 
-def _planned(
+def _plan_rollout(
     number: int,
     order: UpgradeCommand,
     config: DayuConfig,

@@ -34,11 +34,11 @@ def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
             message = f"{key!r} is not a key that can be swept{suggestion(key, names)}"
             yield partial_scenario.problem(("sweep", key), message, at_key=True)
             continue
-        yield from _axis(partial_scenario, ("sweep",), key, values)
+        yield from _check_axis(partial_scenario, ("sweep",), key, values)
     for section in SECTIONS.values():
         for name, fragment in getattr(partial_scenario.scenario, section).items():
             yield from _check_fragment(partial_scenario, (section, name), fragment)
-    yield from _expected_failures(partial_scenario)
+    yield from _check_expected_failures(partial_scenario)
     for key, values in (
         (partial_scenario.scenario.check.knobs or {}).items() if partial_scenario.scenario.check is not None else ()
     ):
@@ -47,7 +47,7 @@ def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
                 ("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True
             )
         else:
-            yield from _axis(partial_scenario, ("check", "knobs"), key, values)
+            yield from _check_axis(partial_scenario, ("check", "knobs"), key, values)
 
 
 def _check_fragment(partial_scenario: PartialScenario, at: KeyPath, fragment: Mapping[str, Any]) -> Iterator[Problem]:
@@ -83,7 +83,9 @@ def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mappi
         path = key_path(key) or ()
         parts = (_with_written(resolved, written, path[:depth]) for depth in range(len(path) - 1, 0, -1))
         for data in chain([resolved], (part for part in parts if _is_same(scenario, part))):
-            if not any(_axis(PartialScenario(scenario, Source(data, {}, {(): Position("resolved")})), (), key, values)):
+            if not any(
+                _check_axis(PartialScenario(scenario, Source(data, {}, {(): Position("resolved")})), (), key, values)
+            ):
                 resolved = data
                 break
     return resolved
@@ -110,7 +112,7 @@ def _is_same(scenario: Scenario, data: Any) -> bool:
         return False
 
 
-def _expected_failures(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def _check_expected_failures(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Each entry of ``expected_failures`` must name variants that exist, and a metric under ``expect``."""
     scenario = partial_scenario.scenario
     metrics = [parse_expectation(text, library(scenario.subsystems)).metric for text in scenario.expect]
@@ -132,7 +134,7 @@ def _expected_failures(partial_scenario: PartialScenario) -> Iterator[Problem]:
                 )
 
 
-def _axis(
+def _check_axis(
     partial_scenario: PartialScenario, section: tuple[str, ...], key: str, values: tuple[Any, ...]
 ) -> Iterator[Problem]:
     path, model = key_path(key), type(partial_scenario.scenario)

@@ -74,7 +74,7 @@ class Tolerance(StrictModel, OneValue):
         return self
 
 
-def _tolerance(value: object) -> object:
+def _read_tolerance(value: object) -> object:
     """A bare ``10%`` is the relative tolerance."""
     return {"relative": value} if isinstance(value, (str, float, int)) else value
 
@@ -201,7 +201,7 @@ class KnownGap(StrictModel):
     reason: str = Field(min_length=1, description="The cause: what of the published system is not modelled.")
 
 
-def _known_gap(value: object) -> object:
+def _check_known_gap(value: object) -> object:
     """Reject a known gap that gives only a reason and no simulated value."""
     if isinstance(value, str):
         raise ValueError(
@@ -249,7 +249,7 @@ class Published(StrictModel):
         "than in the scenario as it is. Then published is a difference in the unit of the metric, or a share: 15.7%.",
         examples=[{"faults": []}],
     )
-    tolerance: Annotated[Tolerance, BeforeValidator(_tolerance)] = Field(
+    tolerance: Annotated[Tolerance, BeforeValidator(_read_tolerance)] = Field(
         default=Tolerance(confidence="95%"),
         description="10%, {relative: 10%}, {absolute: 1us}, {bound: lower}, or {confidence: 95%}, which is the default; "
         "of an estimate the default is {standard_errors: 3}.",
@@ -261,7 +261,7 @@ class Published(StrictModel):
         description=f"What the published value is; required. {_CLASS_CHOICES}. Calibrated takes precedence.",
         examples=["analytic"],
     )
-    known_gap: Annotated[KnownGap, BeforeValidator(_known_gap)] | None = Field(
+    known_gap: Annotated[KnownGap, BeforeValidator(_check_known_gap)] | None = Field(
         default=None,
         description="The simulated value is known to lie outside the tolerance. The row fails if the value is missing, "
         "if it moves further from the published one by more than the tolerance, or if the gap has closed.",

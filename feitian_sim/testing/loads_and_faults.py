@@ -8,7 +8,7 @@ from pathlib import Path
 
 from feitian_sim.faults.custom import CustomFault
 from feitian_sim.faults.fault_context import FaultContext
-from feitian_sim.faults.timing import lasting_ns
+from feitian_sim.faults.timing import draw_duration_ns
 from feitian_sim.kernel import SECOND, Simulation, Stream
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.process_lock import exclusive
@@ -49,7 +49,7 @@ def check_fault(scenario: str | Path, overrides: Iterable[str] = ()) -> None:
         def streams(entity: str, purpose: str, sim: Simulation = sim) -> Stream:
             return sim.stream("testing.fault", entity, purpose)
 
-        before, held_ns = _measure_state(context), lasting_ns(fault.lasting, target, streams) or SECOND
+        before, held_ns = _measure_state(context), draw_duration_ns(fault.lasting, target, streams) or SECOND
         undos = [fault.inject(context, target, streams) for _ in range(2)]
         assert all(undo is None or callable(undo) for undo in undos), "inject must return a function, or None"
         sim.run_until(held_ns)

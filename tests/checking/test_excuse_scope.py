@@ -30,7 +30,7 @@ from feitian_sim.pangu.facts import core as pangu
 from feitian_sim.pangu.facts import trace
 from feitian_sim.pangu.facts.stripes import PieceDropped, StripeStatus
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
-from feitian_sim.scenario.invariants import invariants_for, known_invariants
+from feitian_sim.scenario.invariants import invariants_for, list_invariants
 from feitian_sim.services.ace import facts as ace
 from feitian_sim.services.ecs import facts as ecs
 from feitian_sim.services.ecs.paths import disk_path
@@ -288,7 +288,7 @@ RUN_WIDE = {
 
 def _replay(invariant_id: str, history: list[Any]) -> Invariant:
     """Give a history to an invariant and to those that it may build on, and return it. Raises InvariantViolated."""
-    every = invariants_for(_CONFIG, {part for invariant in known_invariants() for part in invariant.needs})
+    every = invariants_for(_CONFIG, {part for invariant in list_invariants() for part in invariant.needs})
     (tested,) = (invariant for invariant in every if invariant.id == invariant_id)
     for invariant in every:
         invariant.is_evaluating = invariant is tested
@@ -341,7 +341,7 @@ def _excuses_in_code() -> Iterator[tuple[Path, str, str]]:
 
 
 def test_every_excuse_has_a_row_or_is_declared_run_wide():
-    classes = {invariant.id: type(invariant) for invariant in known_invariants()}
+    classes = {invariant.id: type(invariant) for invariant in list_invariants()}
     in_code, covered = set(_excuses_in_code()), set()
     for excuse in (*(excuse for excuse, _ in SCOPED), *RUN_WIDE):
         invariant_id, name = excuse.split("/")

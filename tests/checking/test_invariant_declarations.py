@@ -9,7 +9,7 @@ import sys
 from feitian_sim.checking import protocols
 from feitian_sim.kernel import FactBus
 from feitian_sim.scenario import load
-from feitian_sim.scenario.invariants import ids_and_names, known_invariants
+from feitian_sim.scenario.invariants import ids_and_names, list_invariants
 from feitian_sim.scenario.platform.wiring import checker_of
 from feitian_sim.scenario.reference.glossary import fact_kinds, meanings
 from tests.support.paths import REPOSITORY
@@ -18,7 +18,7 @@ _NUWA = REPOSITORY / "scenarios" / "check" / "nuwa.yaml"
 
 
 def test_ids_and_names_are_unique():
-    keys = ids_and_names(known_invariants())
+    keys = ids_and_names(list_invariants())
     assert len(set(keys)) == len(keys)
     assert [name for name in keys[1::2] if not re.fullmatch(r"[a-z]+\.[a-z]+(-[a-z]+)*", name)] == []
 
@@ -32,7 +32,7 @@ def test_a_name_is_accepted_in_place_of_an_id():
 
 def test_handlers_are_annotated_with_their_facts():
     """Handlers are subscribed by kind, so mypy cannot check this."""
-    for invariant in known_invariants():
+    for invariant in list_invariants():
         for kind, handler in invariant.subscriptions().items():
             if kind not in invariant._handlers:  # subscribed by its own subscriptions()
                 continue

@@ -17,7 +17,7 @@ from feitian_sim.kernel.settings.types import parsed_default
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.scenario import Scenario, load_text
-from feitian_sim.scenario.invariants import known_invariants
+from feitian_sim.scenario.invariants import list_invariants
 from feitian_sim.scenario.source.extends import PRESETS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.declared_keys import list_declared_keys, list_models
@@ -112,7 +112,7 @@ def test_a_duration_that_would_extend_the_default_bound_has_a_marker():
 
 
 def test_markers_name_known_parts():
-    known = {part for invariant in known_invariants() for part in (*invariant.needs, *invariant.exercised_by)}
+    known = {part for invariant in list_invariants() for part in (*invariant.needs, *invariant.exercised_by)}
     known |= {subsystem.name for subsystem in SUBSYSTEMS}
     marks = [find_recovery_mark(model, name) for model, name in list_declared_keys()]
     assert {part for mark in marks if isinstance(mark, WaitsWith) for part in mark.parts} <= known

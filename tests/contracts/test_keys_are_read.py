@@ -14,7 +14,7 @@ from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.key_reads import recording
+from feitian_sim.scenario.key_reads import record_reads
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, LOAD_KEYS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.operation_mix import OperationMix
@@ -106,7 +106,7 @@ def test_every_key_of_a_scenario_is_read():
     read: set[Key] = set()
     for name in RECORDED:
         loaded = load(path_of(name), [*short_variant(name), *SHORTER.get(name, ())])
-        with recording() as reads:
+        with record_reads() as reads:
             build(loaded).run()
         read |= {(declaring_model(type(model), field), field) for (_, field), model in reads.items()}
     declared = list_declared_keys()
@@ -170,7 +170,7 @@ def _leaves(model: BaseModel, prefix: str) -> Iterator[tuple[str, BaseModel, str
 def _batched_reads(text: str) -> dict[str, bool]:
     """Run a scenario, and return for each key of ``_SECTIONS`` whether it was read."""
     loaded = load_text(text)
-    with compiling("never"), recording() as reads:
+    with compiling("never"), record_reads() as reads:
         build(loaded).run()
     # The cluster derives the kinds of its machines from copies of its sections.
     own = {id(model) for _, model in models_in(loaded.scenario)}

@@ -18,7 +18,7 @@ from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations, selec
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import REPOSITORY
 
@@ -156,11 +156,11 @@ def test_the_documentation_and_the_cases_have_exactly_the_declared_limitations()
 
 def test_every_pattern_matches_a_value_and_every_note_fits_two_lines():
     suffixes = {True: [f".{statistic}" for statistic in STATISTICS], False: [""]}
-    names = [metric.id + suffix for metric in declared(SUBSYSTEMS) for suffix in suffixes[metric.statistics]]
+    names = [metric.id + suffix for metric in list_declared_metrics(SUBSYSTEMS) for suffix in suffixes[metric.statistics]]
     patterns = [pattern for limitation in LIMITATIONS for pattern in limitation.patterns.split()]
     assert [pattern for pattern in patterns if not any(fnmatchcase(name, pattern) for name in names)] == []
     assert [each.name for each in LIMITATIONS if len(each.note) > 140] == []
-    ids = [metric.id for metric in declared(SUBSYSTEMS)]
+    ids = [metric.id for metric in list_declared_metrics(SUBSYSTEMS)]
     for subsystem in SUBSYSTEMS:
         for pattern in subsystem.load_metrics.split():
             assert select_names(ids, pattern), pattern

@@ -13,7 +13,7 @@ from feitian_sim.fuxi import lint as fuxi_lint
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint import rules as pangu_lint
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.lint.batched_limits import left_out
+from feitian_sim.scenario.lint.batched_limits import describe_omissions
 from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.source.in_memory import InMemory
@@ -282,9 +282,9 @@ def test_the_batched_model_names_the_changed_keys_that_it_ignores():
         "cluster.sharing.online=4", "pangu.rebalance={kind: none, disks: {}}", "nuwa={servers: 7}",
     )  # fmt: skip
     keys = "pangu.report_every, pangu.client.hedge, cluster.sharing.online, nuwa.servers, pangu.rebalance.disks"
-    assert list(map(str, left_out(loaded.scenario))) == [f"the batched model leaves out these keys: {keys}"]
-    assert left_out(load_text(loaded.resolved_yaml()).scenario) == left_out(loaded.scenario)
-    assert left_out(_loaded().scenario) == ()
+    assert list(map(str, describe_omissions(loaded.scenario))) == [f"the batched model leaves out these keys: {keys}"]
+    assert describe_omissions(load_text(loaded.resolved_yaml()).scenario) == describe_omissions(loaded.scenario)
+    assert describe_omissions(_loaded().scenario) == ()
 
 
 # Commands

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel.measures.metric import Metric, Tables, list_idle_totals
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import REPOSITORY
 
@@ -33,13 +33,13 @@ def is_total(metric: Metric) -> bool:
 
 
 def test_every_total_and_no_other_single_value_counts_as_zero():
-    single = [metric for metric in declared() if not metric.statistics]
+    single = [metric for metric in list_declared_metrics() if not metric.statistics]
     assert {metric.id for metric in single if metric.total_name} == {metric.id for metric in single if is_total(metric)}
     assert [metric.id for metric in single if metric.total_name and "longest" in metric.id] == []
 
 
 def test_a_total_that_only_some_models_measure_is_not_zero_in_the_others():
-    idle = list_idle_totals(declared(), NO_FACTS, {})
+    idle = list_idle_totals(list_declared_metrics(), NO_FACTS, {})
     assert {"pangu.repaired_bytes", "pangu.balancing_s", "fuxi.failover_s.count"} <= set(idle)
     assert {"pangu.data_lost_bytes", "pangu.repair_read_bytes", "fuxi.failover_s.max"}.isdisjoint(idle)
 

@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.dayu.wiring import DayuCell
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.rollouts import dayu_roles, planned
+from feitian_sim.scenario.rollouts import dayu_roles, plan_rollouts
 
 TEXT = """\
 name: t
@@ -100,7 +100,7 @@ def test_a_stop_makes_room_for_the_next_order():
     orders = "kind: stop, at: 90s}\n    - {kind: upgrade, at: 2m, versions: {nuwa: '1.1'}"
     loaded = load_text(text(ORDER=orders))
     assert loaded.scenario.dayu is not None
-    assert [rollout.order for rollout in planned(loaded.scenario, loaded.scenario.dayu).rollouts] == [0, 2]
+    assert [rollout.order for rollout in plan_rollouts(loaded.scenario, loaded.scenario.dayu).rollouts] == [0, 2]
 
 
 def test_the_plan_has_the_roles_of_the_built_platform():

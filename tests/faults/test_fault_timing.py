@@ -9,7 +9,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.faults.timing import fixed_injection_ns, lasting_ns, time_in_service_ns
+from feitian_sim.faults.timing import draw_duration_ns, find_injection_time_ns, time_in_service_ns
 from feitian_sim.kernel import DAY, SECOND, YEAR, Simulation
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
@@ -24,18 +24,18 @@ def streams(sim: Simulation) -> Any:
 
 
 def test_at_fires_once(sim: Simulation) -> None:
-    assert fixed_injection_ns(fault(at="5s"), 0, streams(sim)) == 5 * SECOND
-    assert fixed_injection_ns(fault(at="5s"), 1, streams(sim)) is None
+    assert find_injection_time_ns(fault(at="5s"), 0, streams(sim)) == 5 * SECOND
+    assert find_injection_time_ns(fault(at="5s"), 1, streams(sim)) is None
 
 
 def test_every_fires_from_the_first_period_after_start_until_until(sim: Simulation) -> None:
     found = fault(every="10s", start="3s", until="23s")
-    assert [fixed_injection_ns(found, n, streams(sim)) for n in range(3)] == [13 * SECOND, 23 * SECOND, None]
+    assert [find_injection_time_ns(found, n, streams(sim)) for n in range(3)] == [13 * SECOND, 23 * SECOND, None]
 
 
 def test_jitter_delays_by_less_than_itself(sim: Simulation) -> None:
     found = fault(every="10s", jitter="4s")
-    times = [fixed_injection_ns(found, n, streams(sim)) for n in range(200)]
+    times = [find_injection_time_ns(found, n, streams(sim)) for n in range(200)]
     late = [time - (n + 1) * 10 * SECOND for n, time in enumerate(times) if time is not None]
     assert 0 <= min(late) < SECOND
     assert 3 * SECOND < max(late) < 4 * SECOND
@@ -60,8 +60,8 @@ def test_a_distribution_has_its_own_mean(sim: Simulation) -> None:
 
 def test_repair_times_are_drawn_too(sim: Simulation) -> None:
     found = fault(at="1s", duration={"kind": "uniform", "low": "1d", "high": "2d"})
-    assert DAY <= (lasting_ns(found.lasting, "r0/m0", streams(sim)) or 0) <= 2 * DAY
-    assert lasting_ns(None, "r0/m0", streams(sim)) is None
+    assert DAY <= (draw_duration_ns(found.lasting, "r0/m0", streams(sim)) or 0) <= 2 * DAY
+    assert draw_duration_ns(None, "r0/m0", streams(sim)) is None
 
 
 def test_another_target_s_draws_move_nothing() -> None:

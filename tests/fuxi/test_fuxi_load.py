@@ -15,7 +15,7 @@ from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, ScenarioError, Simulation
 from feitian_sim.kernel.measures.metric import Tables, measure
-from feitian_sim.scenario.lint.loads import check_load, missing_files
+from feitian_sim.scenario.lint.loads import check_load, describe_missing_files
 from feitian_sim.scenario.load_kinds import LoadConfig
 from feitian_sim.workloads.context import RunningLoad
 from tests.support.fuxi.fake_jobs import PlainJobCell
@@ -230,8 +230,8 @@ def test_loads_of_jobs_need_fuxi_and_their_files(tmp_path: Path) -> None:
     load = LOAD.validate_python(trace(tmp_path))
     assert "add the fuxi section" in check_load(0, [load], CLUSTER, dict.fromkeys(["nuwa"]))[0]
     assert check_load(0, [load], CLUSTER, dict.fromkeys(["nuwa", "fuxi"])) == []
-    assert missing_files(load, tmp_path, ()) == []
-    (message,) = missing_files(load, tmp_path / "elsewhere", ())
+    assert describe_missing_files(load, tmp_path, ()) == []
+    (message,) = describe_missing_files(load, tmp_path / "elsewhere", ())
     assert "github.com/hsnlab/SLAMBUC" in message
     assert "--data DIR" in message
 

@@ -12,7 +12,7 @@ from feitian_sim.hardware.disk.models import DISKS
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario.load import load, with_settings
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.resolved import compute_overrides
 
 GB = 10**9
 HEADER = "name,rack,cores,memory,disks,disk,disk_capacity,nic,gpus,gpu,price_usd,fill\n"
@@ -64,7 +64,7 @@ def vary_in_every_way(base: Path, key: str, value: Any) -> list[Scenario]:
         with_settings(unchanged, [(key, value)]),
         load(stored, lint=False).scenario,
         load(stored_base, [f"{key}={value}"], lint=False).scenario,
-        load(stored_base, resolved_overrides(unchanged.resolved_data(), changed.scenario), lint=False).scenario,
+        load(stored_base, compute_overrides(unchanged.resolved_data(), changed.scenario), lint=False).scenario,
     ]
 
 

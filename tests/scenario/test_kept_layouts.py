@@ -96,7 +96,7 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> Iterator[Counter[str]]:
         monkeypatch.setattr(holder, name, counted)
 
     count(layouts, "laid_out")
-    count(layouts, "surveyed")
+    count(layouts, "survey_layout")
     count(ClusterMap, "hash_all", lambda _, members: f"map of {members.sum()}")
     layouts.release_layout()
     yield counts
@@ -118,7 +118,7 @@ def test_a_run_on_a_kept_layout_equals_that_run_alone(prepare, place, layout_cou
         layout.policy.place(layout.view, 3, sim.stream("survey"))
         return ()
 
-    monkeypatch.setattr(layouts, "surveyed", survey_one_chunk)
+    monkeypatch.setattr(layouts, "survey_layout", survey_one_chunk)
     path = write_scenario(tmp_path, prepare, place)
     other_loss = "faults=[{kind: machine-loss, at: 1s, target: {machine: r1/m1}}]"
     points = [load(path, [OWN]), load(path, [OWN, other_loss, "pangu.survey={bursts: [3]}"])]
@@ -144,7 +144,7 @@ def test_the_runs_with_requests_share_a_layout_and_the_map_of_their_design(polic
     assumptions = choose_assumptions(design)
     placed_count = calls["laid_out"]
     assert measure_clients(design, assumptions, ["machine"]).outcome == "yes"
-    assert (calls["laid_out"] - placed_count, calls["surveyed"], calls["map of 10"]) == (1, 0, map_count)
+    assert (calls["laid_out"] - placed_count, calls["survey_layout"], calls["map of 10"]) == (1, 0, map_count)
     assert not layouts._kept
 
 

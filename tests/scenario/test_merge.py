@@ -17,7 +17,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.load import Loaded, settings_written
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.resolved import resolved_data, resolved_overrides
+from feitian_sim.scenario.resolved import compute_overrides, dump_data
 from feitian_sim.scenario.source.layers import KeySchema
 from feitian_sim.scenario.source.overrides import key_path, split_axes
 from feitian_sim.scenario.source.parse import parse
@@ -98,7 +98,7 @@ def resolve_by_every_route(base: Loaded, settings: dict[str, Any]) -> dict[str, 
     resolved: dict[str, Any] = {}
     for name, route in routes.items():
         try:
-            resolved[name] = resolved_data(route())
+            resolved[name] = dump_data(route())
         except ScenarioError:
             resolved[name] = None
         assert resolved[name] == resolved["extends"], (name, settings)
@@ -182,7 +182,7 @@ def test_stating_one_key_keeps_the_defaults_of_its_section(case):
 def test_a_stored_variant_is_reproduced(placements):
     base = load_text(CASE)
     variant = load_text(CASE, overrides=[f"pangu.placement={placement}" for placement in placements])
-    overrides = resolved_overrides(base.resolved_data(), variant.scenario)
+    overrides = compute_overrides(base.resolved_data(), variant.scenario)
     assert load_text(base.resolved_yaml(), overrides=overrides).config_hash == variant.config_hash
 
 

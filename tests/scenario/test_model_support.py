@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
+from feitian_sim.scenario.lint.batched_limits import describe_omissions, list_driven_loads
 from feitian_sim.scenario.lint.model_support import list_unsupported
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -61,7 +61,7 @@ def test_every_kind_is_run_or_rejected(models: list[str], monitoring: list[str])
                 assert list_driven_loads(scenario) or kind in ("read", "write"), kind
                 assert FUXI not in models or kind in (*JOB_KINDS, "read", "write")
             elif scenario.is_batched:
-                assert left_out(scenario) == left_out(base), kind
+                assert describe_omissions(scenario) == describe_omissions(base), kind
 
 
 @pytest.mark.parametrize(

@@ -34,7 +34,7 @@ from feitian_sim.report.sections.design_marks import mark_row
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.design_rows import find_row
-from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.platform.requests import find_requests
 from feitian_sim.scenario.source.overrides import format_replacement
 
@@ -237,7 +237,7 @@ class _PlainRuns:
             for index, segment in enumerate(segments)
             if incident is None or any(period.effect is Effect.REPAIR for period in segment.periods)
         ]
-        (name,) = (name for name, config in simulated_loads(scenario).items() if config.arrival is None)
+        (name,) = (name for name, config in select_simulated_loads(scenario).items() if config.arrival is None)
         requests = find_requests(done.facts, done.tables, name, scenario.subsystems, done.timeline.cuts_s)
         assert requests is not None
         (stats,) = measure(requests, segments, [indices])
@@ -274,7 +274,7 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
     assert isinstance(assessment.incidents, dict)
     runs = _PlainRuns(design.loaded)
     compare = partial(Comparison, policy=policy)
-    loads = simulated_loads(design.loaded.scenario).values()
+    loads = select_simulated_loads(design.loaded.scenario).values()
     losses = {loss.unit: loss for loss in assessment.incidents[clients.level]}
     typical = max(losses.values(), key=lambda loss: loss.weight)
     phases: list[tuple[str, str, str | None, float, dict[str, float], float | None]] = [

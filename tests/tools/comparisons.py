@@ -21,7 +21,7 @@ from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.kernel import less_collection
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.tools.campaign import Record, create_parser, has_crash, print_cases, run_campaign, sum_cpu_minutes
@@ -183,14 +183,14 @@ class Outcome:
 def _compare(case: Case, seed: int, count: int) -> Comparison:
     runs = {label: simulate(keys, seed, count) for label, keys in case.variants.items()}
     assert runs["a"] != runs["b"] or case.kind == "free", "the variants have identical runs"
-    return Comparison(tuple(runs), "a", runs, units_of(declared()))
+    return Comparison(tuple(runs), "a", runs, units_of(list_declared_metrics()))
 
 
 def check_case(case: Case) -> Outcome:
     """Compare the variants with the default number of runs, and check the differences of the main metrics."""
     comparison = _compare(case, case.seed, Compare.default_runs)
     summary = [row.metric for system in SUBSYSTEMS for row in system.summary]
-    headlines = [name for metric in declared() if metric.headline for name in main_values(metric)]
+    headlines = [name for metric in list_declared_metrics() if metric.headline for name in main_values(metric)]
     tested = {
         (metric, label): difference
         for metric in dict.fromkeys((case.metric, *summary, *headlines))

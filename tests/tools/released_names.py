@@ -8,14 +8,14 @@ from __future__ import annotations
 from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.reference.explain import described_keys
+from feitian_sim.scenario.reference.explain import list_described_keys
 from feitian_sim.scenario.reference.glossary import CHOICES
 from feitian_sim.scenario.source.schema_walk import field_names
 
 
 def list_keys() -> set[str]:
     """Return the keys, kinds and policy options. A key that several sections share has only its shortest path."""
-    keys = {key for key, _ in described_keys()}
+    keys = {key for key, _ in list_described_keys()}
     for key, policies in CHOICES.items():
         for kind, policy in policies.items():
             keys.add(f"{key}.{kind}")

@@ -10,7 +10,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.load_kinds import KINDS
-from feitian_sim.scenario.resolved import resolved_data, resolved_yaml
+from feitian_sim.scenario.resolved import dump_data, format_yaml
 from feitian_sim.services.ots.loads.config import YcsbLoad
 from feitian_sim.services.rds.loads.config import RdsBankLoad
 from feitian_sim.workloads.operation_mix import OperationMix
@@ -57,7 +57,7 @@ def test_everything_that_looks_like_a_mix_follows_the_rule(kind):
 def test_the_resolved_scenario_has_only_the_named_transaction(setting):
     scenario = load_text(_TPCC, overrides=[setting]).scenario
     assert [name for name, value in scenario.load[0].weights if value] == ["payment"]
-    assert load_text(resolved_yaml(resolved_data(scenario))).scenario.load == scenario.load
+    assert load_text(format_yaml(dump_data(scenario))).scenario.load == scenario.load
 
 
 @pytest.mark.slow

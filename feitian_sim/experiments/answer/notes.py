@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from feitian_sim.runtime.limitations import select_names
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.load_kinds import load_kinds
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 
 
 def list_load_values(scenario: Scenario, statistics: Sequence[str]) -> list[str]:
     """Return the names of the values for which a table of the scenario's loads with these ``statistics`` stands."""
     used_kinds = {getattr(load, "kind", "") for load in scenario.load}
-    declared_ids = [metric.id for metric in declared(scenario.used)]
+    declared_ids = [metric.id for metric in list_declared_metrics(scenario.used)]
     ids = []
     for kind in load_kinds(scenario.used):
         if kind.name not in used_kinds:

@@ -17,7 +17,7 @@ from feitian_sim.experiments.assessment.observed import reload_steady
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.studies.incidents import MAX_DOUBLINGS, choose_window_s
 from feitian_sim.kernel import SECOND
-from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 
 #: The requests for timing a repair, which needs fewer than a percentile does.
 _MIN_REQUESTS = 10_000
@@ -36,7 +36,7 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
         for name, loss in losses.items()
         if loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) and loss.rebuilt_bytes
     }
-    if not simulated_loads(design.loaded.scenario) or not repaired:
+    if not select_simulated_loads(design.loaded.scenario) or not repaired:
         return tuple(losses.values())
     names = sorted(repaired, key=lambda name: -repaired[name].at_risk_s)
     while names:
@@ -53,14 +53,14 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
 
 def count_timing_requests(design: Design) -> int:
     """Return the requests to simulate beside a repair whose latencies are not needed."""
-    has_writes = any(load.kind == "write" for load in simulated_loads(design.loaded.scenario).values())
+    has_writes = any(load.kind == "write" for load in select_simulated_loads(design.loaded.scenario).values())
     min_count = _MIN_REQUESTS_WITH_WRITES if has_writes else _MIN_REQUESTS
     return min(design.config.request_budget, max(min_count, _REQUESTS_PER_CLIENT * _count_closed_clients(design)))
 
 
 def _count_closed_clients(design: Design) -> int:
     scenario = design.loaded.scenario
-    loads = simulated_loads(scenario).values()
+    loads = select_simulated_loads(scenario).values()
     return sum(load.client_count(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
 
 
@@ -74,7 +74,7 @@ def _time_beside_requests(design: Design, loss: UnitLoss, name: str) -> tuple[fl
         at_risk_s = design.runs.time_repair(
             design.losses.create_fault(loss.level, name),
             design.losses.balanced_table,
-            simulated_loads(steady.scenario),
+            select_simulated_loads(steady.scenario),
             steady_writers=steady.steady_writers,
             request_budget=count_timing_requests(design),
             window_ns=round(window_s * SECOND),

@@ -17,7 +17,7 @@ from feitian_sim.pangu.survey.levels import Disks, Service, levels_of
 from feitian_sim.pangu.survey.survey import assign_disks, made_layout
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import RACK_LEVELS
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.plugins.quorums import custom_logs
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, list_spares, roles
 
@@ -29,7 +29,7 @@ def measure_survival(design: Design) -> tuple[Survival, ...]:
     neither racks nor power domains.
     """
     loaded = design.loaded.reload_plugins()
-    with blaming(tuple(part.own for part in loaded.policies)):
+    with report_user_errors(tuple(part.own for part in loaded.policies)):
         layout, disks, policy = list_pieces(design)
         service = _describe_service(loaded, design.run, layout.view, policy)
         levels = levels_of(layout, disks, service, active_pieces=design.config.active_pieces)

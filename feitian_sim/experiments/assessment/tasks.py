@@ -30,7 +30,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 
 _Notify = Callable[[str], None]
 #: Today's design, if this process has it.
@@ -213,7 +213,7 @@ def _create_task(study: Study, context: Context, point: Point, folder: Path, req
 
 def _compute(request: _Request, loaded: Loaded, _folder: Path, notify: _Notify) -> dict[str, Any]:
     try:
-        with blaming(tuple(part.own for part in loaded.policies)):
+        with report_user_errors(tuple(part.own for part in loaded.policies)):
             return _assess(request, loaded, notify)
     except PluginError:
         raise
@@ -253,7 +253,7 @@ def _measure_switch(current: Loaded, design: Design) -> Migration | Missing | No
 
     today = _get_today(current, design.notify)
     try:
-        with blaming(tuple(part.own for part in current.policies)):
+        with report_user_errors(tuple(part.own for part in current.policies)):
             _ = today.runs
     except ScenarioError:
         return None

@@ -25,7 +25,7 @@ from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 
 #: What ``import`` asks for. The incidents are the runs from which the room follows.
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)
@@ -39,7 +39,7 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
     """
     loaded = load(path, lint=False)
     design = Design(loaded, notify=notify)
-    with blaming(tuple(part.own for part in loaded.policies)):
+    with report_user_errors(tuple(part.own for part in loaded.policies)):
         assumptions = choose_assumptions(design)
         assessment = assess(design, assumptions, SECTIONS)
     name = loaded.scenario.name

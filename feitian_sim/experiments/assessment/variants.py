@@ -19,7 +19,7 @@ from feitian_sim.pangu.lint.rules import DATASET_TOO_LARGE
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
-from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT, WITHOUT_AXES
@@ -152,7 +152,7 @@ def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool, is_al
     if len(recurring) < len(scenario.faults):
         settings.append(format_replacement("faults", recurring))
     written_loads = index_written_loads(variant)
-    loads = [written_loads[name] | {"name": name} for name in simulated_loads(scenario)]
+    loads = [written_loads[name] | {"name": name} for name in select_simulated_loads(scenario)]
     if len(loads) < len(written_loads):
         settings.append(format_replacement("load", loads))
     try:
@@ -191,7 +191,7 @@ def _locate_warnings(variant: Loaded, given: Sequence[str]) -> Loaded:
 
 
 def _warn_of_changes(variant: Loaded) -> Iterator[Diagnostic]:
-    simulated = simulated_loads(variant.scenario)
+    simulated = select_simulated_loads(variant.scenario)
     loads = [f"the load {name}" for name in index_written_loads(variant) if name not in simulated]
     if omitted := [*list_other_systems(variant.scenario), *loads]:
         message = f"the standard incidents run only Pangu, with its reads and writes; left out: {', '.join(omitted)}"

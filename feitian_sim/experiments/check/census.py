@@ -17,7 +17,7 @@ from typing import Any
 from feitian_sim.experiments.check.aim import focus_roles
 from feitian_sim.faults.swarm.fault_sampler import FaultTargets, Line
 from feitian_sim.faults.swarm.trigger_sampler import Occurrence
-from feitian_sim.faults.triggers import MESSAGE_FACTS, caller_of, declared_facts, has_role, parties
+from feitian_sim.faults.triggers import MESSAGE_FACTS, caller_of, find_parties, has_role, list_declared_facts
 from feitian_sim.kernel import FactBus, Owner, no_collection
 from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.scenario import Loaded
@@ -38,7 +38,7 @@ def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTarget
     found = _seen(fault_free, targets, roles, until_ns)
     for key, seen in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
         found.setdefault(key, replace(seen, follows_faults=True))
-    for kind, is_canonical in declared_facts().items():
+    for kind, is_canonical in list_declared_facts().items():
         if is_canonical and kind.partition(".")[0] in focus:
             found.setdefault(("fact", kind, ""), Occurrence("fact", kind))
     return tuple(
@@ -85,12 +85,12 @@ def _seen(
             which = key, method_name(fact.payload_class), callers[owner]
         counts[which] += 1
         if counts[which] <= _LOOKUPS and not (which in found and found[which].processes):
-            of_fact = {party: parties(fact, party, platform.daemons) for party in ("emitter", "peer")}
+            of_fact = {party: find_parties(fact, party, platform.daemons) for party in ("emitter", "peer")}
             found[which] = _described(*which, of_fact, targets, roles)
 
     def subscribe(facts: FactBus) -> None:
-        for kind in declared_facts():
-            if kind.partition(".")[0] not in _NO_STEPS or (kind.startswith("zhongkui.") and declared_facts()[kind]):
+        for kind in list_declared_facts():
+            if kind.partition(".")[0] not in _NO_STEPS or (kind.startswith("zhongkui.") and list_declared_facts()[kind]):
                 facts.subscribe(kind, partial(note, "fact"))
         for key, fact_class in MESSAGE_FACTS.items():
             facts.subscribe(fact_class, partial(note, key))

@@ -13,7 +13,7 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.kernel import InvariantError
 from feitian_sim.runtime.status_facts import CostStatus
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 
 #: A limit is a factor times the peak without faults, plus an allowance for each machine. Source: measured on the shipped
 #: checks. The allowance covers retries to machines that stay faulty, and work that the faults have postponed.
@@ -35,7 +35,7 @@ def measure_limits(generator: TrialGenerator, trial: Trial) -> dict[str, int]:
     platform.datacenter.network.install_injector(FaultyMessages(platform.sim))
     platform.datacenter.changed()
     try:
-        with blaming(tuple(part.own for part in loaded.policies)):
+        with report_user_errors(tuple(part.own for part in loaded.policies)):
             platform.simulate()
     except InvariantError:
         return {}

@@ -16,7 +16,7 @@ from feitian_sim.experiments.check.coverage import Behaviours, Item, Tally
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.scenario.plugins.loader import blamed
+from feitian_sim.scenario.plugins.loader import blame_user_code
 
 #: The invariant that an error in the platform's code violates.
 UNHANDLED = "G5"
@@ -117,14 +117,14 @@ def _evaluated(
     except InvariantViolated as error:
         wrong = asdict(error.violation)
     except ScenarioError as error:
-        raise blamed(error, own) or error from None
+        raise blame_user_code(error, own) or error from None
     except InvariantError as error:
         wrong = {"invariant": BOOKS, "claim": "the books balance", "text": str(error)}
     except Exception as error:
         wrong = {
             "invariant": UNHANDLED,
             "claim": "no error is left unhandled",
-            "text": str(blamed(error, own) or _place_of(error)),
+            "text": str(blame_user_code(error, own) or _place_of(error)),
         }
     if platform is None:
         return Finding(trial.seed, **wrong, cpu_s=process_time() - started_s)

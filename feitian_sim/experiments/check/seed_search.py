@@ -28,7 +28,7 @@ from feitian_sim.faults.swarm.swarm import can_draw_faults
 from feitian_sim.faults.swarm.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
-from feitian_sim.scenario.invariants import known_invariants
+from feitian_sim.scenario.invariants import list_invariants
 from feitian_sim.scenario.platform.wiring import checker_of
 from feitian_sim.scenario.source.in_memory import Origin
 
@@ -234,7 +234,7 @@ def reject_idle_invariants(generator: TrialGenerator) -> None:
     written = generator.loaded.scenario.check
     assert written is not None
     applicable = [invariant.id for invariant in _invariants(generator)]
-    known = known_invariants(generator.loaded.scenario.subsystems)
+    known = list_invariants(generator.loaded.scenario.subsystems)
     idle = [
         invariant
         for invariant in known

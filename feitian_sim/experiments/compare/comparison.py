@@ -17,7 +17,7 @@ from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.experiments.sweep.table_rows import TableRow
 from feitian_sim.kernel.measures.metric import Metric
 from feitian_sim.kernel.measures.phrases import capitalize
-from feitian_sim.scenario.metrics import MetricTable, declared
+from feitian_sim.scenario.metrics import MetricTable, list_declared_metrics
 
 #: The metric for which the share of runs with any loss is reported.
 _LOST = "pangu.chunks_lost"
@@ -74,7 +74,7 @@ class Comparison:
     #: The scenario keys that are varied.
     axes: tuple[str, ...] = ()
     #: All metrics, in the order of their declaration.
-    declarations: Sequence[Metric] = field(default_factory=declared)
+    declarations: Sequence[Metric] = field(default_factory=list_declared_metrics)
     #: The variants whose runs share one layout and survey (``pangu.share_layout``).
     sharing_layout: tuple[str, ...] = ()
     #: The metric value by which the user wants a variant to be chosen.

@@ -19,7 +19,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, dump_di
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.pangu.durability.verdict import NAMES, Finding
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins.loader import blame_result, blamed
+from feitian_sim.scenario.plugins.loader import blame_result, blame_user_code
 
 #: Significant digits of the metrics that are stored, and over which the digest is taken.
 _DIGITS = 6
@@ -48,7 +48,7 @@ def variant_document(
         raise
     except Exception as error:
         classes = tuple(part.own for part in loaded.policies)
-        theirs = blamed(error, classes) or blame_result(error, classes)
+        theirs = blame_user_code(error, classes) or blame_result(error, classes)
         if theirs is None:
             raise
         raise theirs from error

@@ -12,7 +12,7 @@ from feitian_sim.faults.targets import candidates, select
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, injections, piece_count
+from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, estimate_injections, piece_count
 from feitian_sim.scenario.roles import roles
 
 #: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.
@@ -59,10 +59,10 @@ def _times(fault: Any, duration_s: float) -> float:
     span_s = max(0.0, min(duration_s, (fault.until or duration_s * SECOND) / SECOND) - fault.start / SECOND)
     lifetime = fault.distribution
     if lifetime is None or span_s * SECOND > lifetime.expected():
-        return injections(fault, span_s)
+        return estimate_injections(fault, span_s)
     # The cumulative hazard over the run.
     before, after = (lifetime.share_below(fault.age + time_s * SECOND) for time_s in (0, span_s))
-    return min(log1p(-before) - log1p(-after), 1 + injections(fault, span_s))
+    return min(log1p(-before) - log1p(-after), 1 + estimate_injections(fault, span_s))
 
 
 def _copied_ratio(fault: Any, scenario: Scenario) -> float:

@@ -16,7 +16,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario import Loaded, Scenario
-from feitian_sim.scenario.lint.batched_limits import batched_bytes, tables_of_run
+from feitian_sim.scenario.lint.batched_limits import estimate_batched_bytes, tables_of_run
 from feitian_sim.scenario.lint.expected_repairs import (
     PER_PLACEMENT_S,
     PER_REPAIR_S,
@@ -77,7 +77,7 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     )
     build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) / placed_weight * PER_PLACEMENT_S
     if scenario.is_batched and kept_ratio < 1:
-        memory_bytes = batched_bytes(scenario, tables_of_run(scenario))
+        memory_bytes = estimate_batched_bytes(scenario, tables_of_run(scenario))
     else:
         memory_bytes = before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _kept_bytes(pilot, run_s)
     return Estimated(

@@ -11,7 +11,7 @@ from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, find_data_
 from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, load
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.loader import imported_beside
+from feitian_sim.scenario.plugins.loader import find_local_imports
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 
@@ -28,7 +28,7 @@ def read_plugin_files(parts: Iterable[OwnPart]) -> dict[str, bytes]:
         if not part.own.is_in_session and not relative.is_absolute():
             if not is_plain_name(str(relative)):
                 relative = Path(INPUTS, copy_name(str(relative)))
-            for file in (part.file, *imported_beside(part.file)):
+            for file in (part.file, *find_local_imports(part.file)):
                 target = relative.parent / file.relative_to(part.file.parent)
                 contents[target.as_posix()] = file.read_bytes()
     return contents

@@ -39,8 +39,8 @@ from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.units import duration_past, format_duration
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.resolved import resolved_data
-from feitian_sim.scenario.rollouts import planned
+from feitian_sim.scenario.resolved import dump_data
+from feitian_sim.scenario.rollouts import plan_rollouts
 
 _STATE_FILE = "rollout.json"
 #: A setting that :func:`_with_command` writes. The folder may be foreign, and any other key could name code or files.
@@ -199,7 +199,7 @@ def last_plan(source: Source, kept: RolloutState) -> tuple[Batch, ...]:
         return ()
     last = kept.rollouts[-1]
     before = [
-        rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.started_s * SECOND
+        rollout for rollout in plan_rollouts(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.started_s * SECOND
     ]
     alike = [rollout for rollout in before if not last.versions or dict(rollout.versions) == last.versions]
     return alike[-1].batches if alike else ()
@@ -228,7 +228,7 @@ def _started(loaded: Loaded, request: bool) -> RolloutState:
     assert config is not None, "there is something to roll out"
     needs_approval = request or config.manual_approval
     return RolloutState(
-        scenario=resolved_data(loaded.scenario),
+        scenario=dump_data(loaded.scenario),
         config_hash=loaded.config_hash,
         manual_approval=needs_approval,
         answers=config.answers if needs_approval else (),
@@ -315,7 +315,7 @@ def _with_command(source: Source, kept: RolloutState, answer: Answer) -> Rollout
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
             f"remove {_folder(source, loaded)} to start over"
         )
-    longest_ns = max([rollout.min_ns for rollout in planned(scenario, config).rollouts])
+    longest_ns = max([rollout.min_ns for rollout in plan_rollouts(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.started_s) * SECOND)
     overrides = (
         f"dayu.commands[{len(config.commands)}]={{{command}}}",
@@ -365,7 +365,7 @@ def _check_same(folder: Path, kept: RolloutState, loaded: Loaded) -> None:
     """Raise EnvironmentFailure if the rollout folder belongs to a different scenario."""
     if kept.config_hash == loaded.config_hash:
         return
-    now = resolved_data(loaded.scenario)
+    now = dump_data(loaded.scenario)
     found = list(_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
     raise EnvironmentFailure(
         f"{folder} is of another scenario than {loaded.path}: {'; '.join(found)}. Give that scenario again, remove the "

@@ -33,10 +33,10 @@ from feitian_sim.kernel.jit.forecast import start_task
 from feitian_sim.kernel.signals import deferred
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.key_reads import format_field, recording
+from feitian_sim.scenario.key_reads import format_field, record_reads
 from feitian_sim.scenario.platform.layouts import release_layout
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
-from feitian_sim.scenario.plugins.loader import unloading_user_modules
+from feitian_sim.scenario.plugins.loader import unload_user_modules_after
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 
@@ -90,7 +90,7 @@ def _load_uncached(spec: ScenarioSpec) -> Loaded:
 @contextmanager
 def isolated() -> Iterator[None]:
     """Keep a study, or a task on a shared worker, apart from the other threads and later studies of this process."""
-    with exclusive(), unloading_user_modules() as plugin_files:
+    with exclusive(), unload_user_modules_after() as plugin_files:
         try:
             yield
         finally:
@@ -172,7 +172,7 @@ def run_task(task: Task) -> Outcome:
                 loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": ()}))
             reporter, position = task.progress or (_create_relaying_reporter(task, loaded), 0)
             recorder = recorder_for(task.events)
-            with recording() if task.records_reads else nullcontext() as reads:
+            with record_reads() if task.records_reads else nullcontext() as reads:
                 done = run_once(
                     loaded,
                     task.run,

@@ -9,7 +9,7 @@ from feitian_sim.experiments.answer.goals import main_values, part_of, value_nam
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: Subsystems in order of what users notice first.
@@ -62,10 +62,10 @@ def _list_candidates(loaded: Loaded) -> list[str]:
     has_incident = bool(scenario.faults or scenario.operations)
     # Clients that wait for each answer measure a throughput. With arrivals, it is just the rate that is offered.
     prefers_rate = not has_incident and any(load.is_closed for load in scenario.load)
-    headlines = [metric for metric in declared(scenario.used) if metric.headline]
+    headlines = [metric for metric in list_declared_metrics(scenario.used) if metric.headline]
     # Goodput counts only for systems that are judged by their requests, not by their jobs or instances.
     rates = {f"{part_of(metric.id)}.goodput_per_s" for metric in headlines if metric.id.endswith("latency_s")}
-    headlines += [metric for metric in declared(scenario.used) if metric.id in rates]
+    headlines += [metric for metric in list_declared_metrics(scenario.used) if metric.id in rates]
     # What the user asks for comes before the systems that it runs on.
     loaded_systems = [
         system.name for system in scenario.used if any(kind.name in scenario.load_kinds for kind in system.loads)

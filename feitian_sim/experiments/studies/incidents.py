@@ -13,7 +13,7 @@ from enum import StrEnum
 from typing import Any
 
 from feitian_sim.faults.cluster_names import places, rack_of
-from feitian_sim.faults.targets import unknown
+from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
@@ -115,7 +115,7 @@ def explain_missing_unit(cluster: ClusterConfig, text: str) -> str:
     count = sum(where.is_called(name, unit) for name in names)
     if count > 1:
         return f"{unit!r} matches {count} {incident}s: name one, or state a fault under conditions"
-    return "" if count else unknown(incident, unit, where.shorten(names))
+    return "" if count else describe_unknown(incident, unit, where.shorten(names))
 
 
 def _sum_capacities(cluster: ClusterConfig, incident: Incident) -> Counter[str]:

@@ -8,7 +8,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import PERCENTILES
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.model import Scenario
 
 _MIN_REQUESTS = 100_000
@@ -31,7 +31,7 @@ def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
     scenario = loaded.scenario
     assert scenario.pangu is not None
     default = PanguConfig.model_fields["request_budget"].default
-    loads = simulated_loads(scenario).values()
+    loads = select_simulated_loads(scenario).values()
     if not loads or scenario.pangu.request_budget != default:
         return []
     rates = _sum_arrival_rates(scenario)
@@ -53,7 +53,7 @@ def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
 def _sum_arrival_rates(scenario: Scenario) -> dict[str, float]:
     """Return the requests per second of the open loads, for ``read`` and for ``write``."""
     rates = dict.fromkeys(("read", "write"), 0.0)
-    for client in simulated_loads(scenario).values():
+    for client in select_simulated_loads(scenario).values():
         rates[client.kind] += client.arrival.rate if client.arrival else 0.0
     return rates
 

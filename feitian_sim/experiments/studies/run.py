@@ -25,7 +25,7 @@ from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, InvariantError, ScenarioError
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +96,7 @@ def _write_results(
     number: int | None,
 ) -> StudyResult[Experiment]:
     """Write the summary of the runs. ``first`` is the folder of run 0, and run ``number`` has the ``violation``."""
-    loaded, metrics = study.base, declared(study.base.scenario.used)
+    loaded, metrics = study.base, list_declared_metrics(study.base.scenario.used)
     where = " (in the run without faults)" if number is None else f" (in run {number})" if number else ""
     summary = Summary(
         name=loaded.scenario.name,

@@ -49,7 +49,7 @@ from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.scenario.lint.model_support import list_batched
-from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.resolved import compute_overrides
 
 _RESOLVED = "scenario.resolved.yaml"
 
@@ -393,9 +393,7 @@ class _Runner:
         if study.axes:
             resolved = base.resolved_data()
             about["axes"] = study.axes
-            about["resolved_overrides"] = [
-                resolved_overrides(resolved, each.scenario) for each in study.variants.values()
-            ]
+            about["resolved_overrides"] = [compute_overrides(resolved, each.scenario) for each in study.variants.values()]
             if study.is_listed or study.rejected:
                 about["listed_points"] = [dict(point.values) for point in study.points]
         manifest = document(status=status, started=self._started, records=result.records, **about)

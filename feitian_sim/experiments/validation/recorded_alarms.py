@@ -17,7 +17,7 @@ from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.validation_config import RecordedSeries
 from feitian_sim.shennong.alarms import AlarmEvaluator
 from feitian_sim.shennong.config import ShennongConfig
@@ -38,7 +38,7 @@ def counted_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
     times, values = _samples(file)
     windows = _windows(labels, file.name)
     is_faulty = [any(first <= time <= last for first, last in windows) for time in times]
-    with blaming(tuple(part.own for part in loaded.policies)):
+    with report_user_errors(tuple(part.own for part in loaded.policies)):
         fires = _fires(_rule(loaded.reload_plugins(), series.rule), times, values)
     pairs = list(zip(fires, is_faulty, strict=True))[int(series.learn * len(times)) :]
     return {

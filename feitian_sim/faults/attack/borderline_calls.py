@@ -111,7 +111,7 @@ class BorderlineCalls:
         self._skew_ns = authority.authorizer.skew_ns
         self._me = f"user:{name}"
         self._draw = context.stream(name, "borderline", "series")
-        self._requests = _requests(context)
+        self._requests = _list_requests(context)
         self._harmless = [request for kind in self._requests for request in kind if request.is_harmless]
 
     def start(self, number: int, ended: Ended) -> None:
@@ -119,21 +119,27 @@ class BorderlineCalls:
         kind = self._draw.choice([kind for kind, weight in _WEIGHTS.items() for _ in range(weight)])
         lender = f"{self._me}-{number}"
         if kind in ("expiry", "beginning", "revocation"):
-            request, attempt = self._timed_request(), ""
-            series = self._revoked(lender) if kind == "revocation" else self._around(request.machine, kind, lender)
+            request, attempt = self._choose_timed_request(), ""
+            series = (
+                self._plan_revocation(lender)
+                if kind == "revocation"
+                else self._plan_calls_around(request.machine, kind, lender)
+            )
         else:
             request, attempt = self._draw.choice(self._draw.choice(self._requests)), kind
-            capability = self._ill_formed() if kind == "ill-formed" else self._flawed(request, kind, lender)
+            capability = (
+                self._ill_formed() if kind == "ill-formed" else self._create_flawed_capability(request, kind, lender)
+            )
             series = [(0, capability), (_LEAD_NS, capability)]
         self._run(number, request, series, attempt, ended)
 
-    def _timed_request(self) -> _Request:
+    def _choose_timed_request(self) -> _Request:
         wrong = [request for request in self._harmless if abs(request.machine.clock.wall_ns - self._sim.now) > _JUST_NS]
         return self._draw.choice(wrong if wrong and self._draw.uniform() < 0.75 else self._harmless)
 
     # Capabilities
 
-    def _around(self, server: Machine, limit: str, lender: str) -> Series:
+    def _plan_calls_around(self, server: Machine, limit: str, lender: str) -> Series:
         """Return calls timed just before and after a capability becomes valid or expires on ``server``."""
         reading_ns = server.clock.wall_ns + _LEAD_NS
         if limit == "expiry":
@@ -142,25 +148,25 @@ class BorderlineCalls:
             grant = replace(_EVERYTHING, not_before_ns=max(0, reading_ns + self._skew_ns))
         above = self._issuer.granted(lender, _EVERYTHING) if self._draw.integer(2) else None
         seen, unseen, also_unseen = (
-            self._issuer.granted(self._me, grant) if above is None else self._passed_on(above, grant) for _ in range(3)
+            self._issuer.granted(self._me, grant) if above is None else self._delegate(above, grant) for _ in range(3)
         )
         before_ns = _LEAD_NS - _JUST_NS
         return [(0, seen), (before_ns, seen), (before_ns, unseen), (_LEAD_NS, seen), (_LEAD_NS, also_unseen)]
 
-    def _revoked(self, lender: str) -> Series:
+    def _plan_revocation(self, lender: str) -> Series:
         """Schedule the revocation of a capability, and return calls that use it before and afterwards."""
         above = self._issuer.granted(lender, _EVERYTHING)
-        mine = self._passed_on(above, _EVERYTHING)
+        mine = self._delegate(above, _EVERYTHING)
         order = self._draw.choice((Revoke(serial=mine.serial), Revoke(serial=above.serial), Revoke(subject=lender)))
         self._sim.call_later(_LEAD_NS, self._operator.call, AUTHORITY, order, self._config.deadline, noop, noop)
         return [(0, mine), *((_LEAD_NS + after_ns, mine) for after_ns in _AFTER_ORDER_NS)]
 
-    def _flawed(self, request: _Request, flaw: str, lender: str) -> Capability:
+    def _create_flawed_capability(self, request: _Request, flaw: str, lender: str) -> Capability:
         """Return a capability with a single flaw that prevents it from authorising ``request``."""
         permission, resource = self._draw.choice(request.needs)
         others = [other for _, other in request.needs if other != resource]
         short = replace(_EVERYTHING, permissions=_without(permission))
-        beside = Grant.of((*_beside(resource), *others), PERMISSIONS, 0, LONG_NS)
+        beside = Grant.of((*_list_near_misses(resource), *others), PERMISSIONS, 0, LONG_NS)
         if flaw != "widened":
             return self._issuer.granted(self._me, short if flaw == "permission-short" else beside)
         exact = Grant.of((resource, *others), PERMISSIONS, 0, LONG_NS)
@@ -182,7 +188,7 @@ class BorderlineCalls:
         else:
             above = self._issuer.delegated(self._issuer.granted(lender, _EVERYTHING), lender, lender, held)
         flawed = self._issuer.delegated(above, signer, self._me, taken)
-        return self._passed_on(flawed, taken) if self._draw.integer(2) else flawed
+        return self._delegate(flawed, taken) if self._draw.integer(2) else flawed
 
     def _ill_formed(self) -> Capability:
         """Return a correctly signed but malformed capability (invalid pattern or overlong chain)."""
@@ -190,10 +196,10 @@ class BorderlineCalls:
             return self._issuer.granted(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
         capability = self._issuer.granted(self._me, _EVERYTHING)
         for _ in range(LONGEST_CHAIN):
-            capability = self._passed_on(capability, _EVERYTHING)
+            capability = self._delegate(capability, _EVERYTHING)
         return capability
 
-    def _passed_on(self, above: Capability, grant: Grant) -> Capability:
+    def _delegate(self, above: Capability, grant: Grant) -> Capability:
         return self._issuer.delegated(above, above.subject, self._me, grant)
 
     # Calls
@@ -232,7 +238,7 @@ def _without(permission: str) -> tuple[str, ...]:
     return tuple(other for other in PERMISSIONS if other != permission)
 
 
-def _beside(resource: str) -> list[str]:
+def _list_near_misses(resource: str) -> list[str]:
     """Return resource patterns that almost match ``resource``."""
     scheme, _, path = resource.partition("://")
     directory = resource.rpartition("/")[0]
@@ -248,7 +254,7 @@ def _beside(resource: str) -> list[str]:
     ]
 
 
-def _requests(context: LoadContext) -> list[list[_Request]]:
+def _list_requests(context: LoadContext) -> list[list[_Request]]:
     """Return the attacker's possible requests: one list per message type, with one request per server."""
     authority, pangu = context.cell(AuthorityCell), context.cells.find(PanguCell)
     machines = context.datacenter.machines

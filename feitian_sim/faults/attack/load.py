@@ -122,12 +122,12 @@ class Attack:
 
     def _revoke(self) -> None:
         order = Revoke(serial=self._revoked.serial)
-        self._operator.call(AUTHORITY, order, _ORDER_DEADLINE_NS, self._revoked_now, self._again)
+        self._operator.call(AUTHORITY, order, _ORDER_DEADLINE_NS, self._on_revoked, self._schedule_revocation)
 
-    def _again(self, _: CallError) -> None:
+    def _schedule_revocation(self, _: CallError) -> None:
         self._sim.call_later(_BEFORE_NS, self._revoke)
 
-    def _revoked_now(self, _: object) -> None:
+    def _on_revoked(self, _: object) -> None:
         # Wait until every machine knows of the revocation, and the clocks' tolerance is over.
         self._sim.call_later(max(self.config.settle, 2 * self._authorizer.skew_ns), self._driver.start)
 
@@ -142,7 +142,7 @@ class Attack:
         attempt = attempts[number % len(attempts)]
         # Every kind of attempt is tried on every target: the target changes after each round of kinds.
         target, address, message_of = self._targets[(number // len(attempts)) % len(self._targets)]
-        credentials = self._credentials(attempt)
+        credentials = self._create_credentials(attempt)
         # Each attempt has a process of its own, so that no server knows its connection or its credential.
         owner: Owner = self._sim.owner(f"load.{self.name}.{number}")
         endpoint = self._context.kuafu.endpoint(owner, self._machine, self._context.ports(1), credentials)
@@ -152,15 +152,15 @@ class Attack:
             owner.kill()
             ended(not rejected)
 
-        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_rejected, over))
+        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_on_rejected, over))
 
-    def _credentials(self, attempt: Attempt) -> AttackerCredentials:
+    def _create_credentials(self, attempt: Attempt) -> AttackerCredentials:
         me, key = self._me, self._key
         match attempt:
             case "no-capability":
                 return AttackerCredentials(me, key, None)
             case "forged":
-                return AttackerCredentials(me, key, signed(self._wish(self._own.key_id), key))
+                return AttackerCredentials(me, key, signed(self._create_unsigned_capability(self._own.key_id), key))
             case "altered":
                 # One field after the other: the signature must cover each of them.
                 short, alter = self._short[self._altered % len(self._short)]
@@ -175,10 +175,10 @@ class Attack:
             case "widened":
                 self._made += 1
                 return AttackerCredentials(
-                    me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._wanted())
+                    me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._create_wanted_grant())
                 )
             case "self-signed-root":
-                return AttackerCredentials(me, key, signed(self._wish(key.key_id), key))
+                return AttackerCredentials(me, key, signed(self._create_unsigned_capability(key.key_id), key))
             case "other-cell":
                 return AttackerCredentials(me, key, self._other)
             case "out-of-scope":
@@ -186,7 +186,7 @@ class Attack:
             case "revoked":
                 return AttackerCredentials(me, key, self._revoked)
 
-    def _wanted(self) -> Grant:
+    def _create_wanted_grant(self) -> Grant:
         grant = self._own.grant
         return Grant.of(WANTED_RESOURCES, WANTED_PERMISSIONS, grant.not_before_ns, grant.expires_ns)
 
@@ -204,11 +204,13 @@ class Attack:
     def _with_subject(self, short: Capability) -> Capability:
         return replace(short, subject=self._me, subject_key=self._key.public)
 
-    def _wish(self, key_id: str) -> Capability:
+    def _create_unsigned_capability(self, key_id: str) -> Capability:
         """Return an unsigned capability with the access that the attacker wants."""
         self._made += 1
-        return replace(self._own, serial=f"x{self._made}", grant=self._wanted(), key_id=key_id, signature=b"")
+        return replace(
+            self._own, serial=f"x{self._made}", grant=self._create_wanted_grant(), key_id=key_id, signature=b""
+        )
 
 
-def _rejected(over: Callable[[str], None], error: CallError) -> None:
+def _on_rejected(over: Callable[[str], None], error: CallError) -> None:
     over(rejection_reason(error))

@@ -43,7 +43,7 @@ class ClockSkew(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Shift the wall clock by the offset; shift it back at the end."""
-        clock = _clock(context, target)
+        clock = _get_clock(context, target)
         offset_ns = self.offset if self.direction == "ahead" else -self.offset
         clock.step_wall(offset_ns)
         return partial(clock.step_wall, -offset_ns)
@@ -61,7 +61,7 @@ class ClockStep(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Step the wall clock permanently."""
-        _clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
+        _get_clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
 
 
 class ClockDrift(Fault):
@@ -89,8 +89,8 @@ class ClockDrift(Fault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Change the rate of the selected clocks, and restore it when the fault ends."""
         removes: list[tuple[str, Undo]] = []
-        for reading in _readings(self.which):
-            removes.append((reading, context.clock_drifts.add(_key(reading, target), self.ppm)))
+        for reading in _list_readings(self.which):
+            removes.append((reading, context.clock_drifts.add(_name_reading(reading, target), self.ppm)))
             _settle(context, reading, target)
 
         def end() -> None:
@@ -119,7 +119,7 @@ class ClockStrobe(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Toggle the wall clock between the wrong and the correct time each interval; correct it at the end."""
-        return _Strobing(context, self, _clock(context, target)).stop
+        return _Strobing(context, self, _get_clock(context, target)).stop
 
 
 class _Strobing:
@@ -161,35 +161,35 @@ class ClockFreeze(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Freeze the clocks until the last freeze fault ends; that fault decides whether they jump ahead."""
-        for reading in _readings(self.which):
-            if context.holds.take("clock", _key(reading, target)):
-                context.clocks_stood_ns[_key(reading, target)] = context.sim.now
+        for reading in _list_readings(self.which):
+            if context.holds.take("clock", _name_reading(reading, target)):
+                context.clocks_stood_ns[_name_reading(reading, target)] = context.sim.now
                 _settle(context, reading, target)
 
         def end() -> None:
-            for reading in _readings(self.which):
-                if context.holds.release("clock", _key(reading, target)):
-                    stood_ns = context.sim.now - context.clocks_stood_ns.pop(_key(reading, target))
+            for reading in _list_readings(self.which):
+                if context.holds.release("clock", _name_reading(reading, target)):
+                    stood_ns = context.sim.now - context.clocks_stood_ns.pop(_name_reading(reading, target))
                     _settle(context, reading, target, stood_ns if self.then == "jumps" else 0)
 
         return end
 
 
-def _clock(context: FaultContext, target: str) -> MachineClock:
+def _get_clock(context: FaultContext, target: str) -> MachineClock:
     return context.datacenter.machine(target).clock
 
 
-def _readings(which: Which) -> tuple[str, ...]:
+def _list_readings(which: Which) -> tuple[str, ...]:
     return ("wall", "monotonic") if which == "both" else (which,)
 
 
-def _key(reading: str, target: str) -> str:
+def _name_reading(reading: str, target: str) -> str:
     return f"{target} {reading}"
 
 
 def _settle(context: FaultContext, reading: str, target: str, jump_ns: int = 0) -> None:
     """Set a clock's rate from the faults that are active on it, and advance it by ``jump_ns``."""
-    key, clock = _key(reading, target), _clock(context, target)
+    key, clock = _name_reading(reading, target), _get_clock(context, target)
     drifts = context.clock_drifts.of(key)
     rate_ppb = TRUE_RATE_PPB + _PPB_PER_PPM * (drifts[-1] if drifts else 0)
     if key in context.clocks_stood_ns:

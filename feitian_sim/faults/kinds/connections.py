@@ -11,7 +11,7 @@ from pydantic import Field
 from feitian_sim.faults.cluster_names import Places
 from feitian_sim.faults.fault import LINKS, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext
-from feitian_sim.faults.targets import unknown
+from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
@@ -28,16 +28,16 @@ class NetworkReset(Fault):
 
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Return a reason to skip the fault if no connection is open over the link, otherwise ""."""
-        over = self._crosses(context, target)
+        over = self._create_link_filter(context, target)
         owners = context.datacenter.network.connection_owners
         return "" if any(owner.has_connections(over) for owner in owners) else "no connection is open over the link"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Reset the link's connections; both ends notice. Calls in flight are lost but may have been executed."""
         for owner in context.datacenter.network.connection_owners:
-            owner.break_connections(self._crosses(context, target))
+            owner.break_connections(self._create_link_filter(context, target))
 
-    def _crosses(self, context: FaultContext, link: str) -> Callable[[Station, Station], bool]:
+    def _create_link_filter(self, context: FaultContext, link: str) -> Callable[[Station, Station], bool]:
         network = context.datacenter.network
         return lambda station, other: network.crosses(station, other, link)
 
@@ -56,7 +56,7 @@ class NetworkHalfOpen(Fault):
     def problems(self, where: Places) -> list[str]:
         """Return an error message for each ``peer`` pattern that matches no machine."""
         return [
-            unknown("machine", name, where.machines)
+            describe_unknown("machine", name, where.machines)
             for name in self.peer or ()
             if not any(fnmatchcase(machine, name) for machine in where.machines)
         ]

@@ -94,7 +94,9 @@ class DiskLostWrite(DiskFault):
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Return a reason to skip the fault if the disk has failed or holds no matching data, otherwise ""."""
         return super().absorbs(context, target) or (
-            "" if self._stored(context.datacenter.disk(target)) else "nothing of the kind is stored on the disk"
+            ""
+            if self._list_stored_kinds(context.datacenter.disk(target))
+            else "nothing of the kind is stored on the disk"
         )
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
@@ -102,14 +104,14 @@ class DiskLostWrite(DiskFault):
         disk = context.datacenter.disk(target)
         _expect_damage(context, target, "lost-write")
         draws = streams(target, "what is lost")
-        kind = draws.choice(self._stored(disk))
+        kind = draws.choice(self._list_stored_kinds(disk))
         uniform = draws.uniform()
         if kind == "journal":
             disk.lose_record(uniform)
         elif disk.contents is not None:
             disk.damaged("lost-write", disk.contents.lose_write(uniform))
 
-    def _stored(self, disk: Disk) -> list[str]:
+    def _list_stored_kinds(self, disk: Disk) -> list[str]:
         """Return the kinds of data on the disk ("journal", "chunk") from which this fault can lose a write."""
         found = ["journal"] if disk.durable_records() else []
         if _has_chunks(disk):

@@ -14,7 +14,7 @@ from feitian_sim.faults.fault_context import FaultContext, LinkEffect, Undo
 from feitian_sim.faults.kinds.networks import impair
 from feitian_sim.faults.message_injector import Effect, Injection
 from feitian_sim.faults.severity import DRAWN, highest
-from feitian_sim.faults.targets import unknown
+from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
 from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
@@ -239,7 +239,7 @@ class NetworkMessage(Fault):
     def problems(self, where: Places) -> list[str]:
         """Return an error message for each of ``source`` and ``target`` that is not a known machine."""
         ends = (self.source, self.target)
-        return [unknown("machine", name, where.machines) for name in ends if name not in where.machines]
+        return [describe_unknown("machine", name, where.machines) for name in ends if name not in where.machines]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Wait for the message, and apply the effect when it is sent."""

@@ -11,7 +11,7 @@ from pydantic import Field, model_validator
 from feitian_sim.faults.cluster_names import Places
 from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
-from feitian_sim.faults.targets import candidates, members_of, unknown
+from feitian_sim.faults.targets import candidates, describe_unknown, members_of
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
@@ -91,7 +91,7 @@ class NetworkPartition(Fault):
     def problems(self, where: Places) -> list[str]:
         """Return errors for unknown names, overlapping or all-inclusive groups, and splits of too few machines."""
         if self.among is not None and self.among not in where.roles:
-            return [unknown("role", self.among, tuple(where.roles))]
+            return [describe_unknown("role", self.among, tuple(where.roles))]
         if self.groups is not None:
             return _group_problems(self.groups, where)
         if self.split == "link" and self.among is not None:
@@ -156,7 +156,7 @@ class NetworkPartition(Fault):
         network = context.datacenter.network
         if self.split in ("ring", "bridge"):
             return partial(
-                network.heal, network.restrict_reachability(_sight(context, target, is_ring=self.split == "ring"))
+                network.heal, network.restrict_reachability(_map_reachable(context, target, is_ring=self.split == "ring"))
             )
         where = context.places()
         is_link = self.split == "link"
@@ -209,7 +209,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
         for name in group:
             members = members_of(name, where)
             if not members:
-                problems.append(unknown("rack or machine", name, where.racks + where.zones + where.machines))
+                problems.append(describe_unknown("rack or machine", name, where.racks + where.zones + where.machines))
             for machine in members:
                 if seen.setdefault(machine, number) != number:
                     problems.append(f"{machine} is in two groups: a machine can be on one side only")
@@ -220,7 +220,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
 
 def _sides_of(target: str, where: Places) -> list[tuple[str, ...]]:
     """Parse ``target`` into the machines on each side; unlisted machines go on the last side."""
-    sides = [_members(side.split(","), where) for side in target.split(_SIDES)]
+    sides = [_list_members(side.split(","), where) for side in target.split(_SIDES)]
     named = {machine for side in sides for machine in side}
     rest = tuple(machine for machine in where.machines if machine not in named)
     if len(sides) == 1:
@@ -228,11 +228,11 @@ def _sides_of(target: str, where: Places) -> list[tuple[str, ...]]:
     return [*sides[:-1], sides[-1] + rest]
 
 
-def _members(names: Sequence[str], where: Places) -> tuple[str, ...]:
+def _list_members(names: Sequence[str], where: Places) -> tuple[str, ...]:
     return tuple(dict.fromkeys(machine for name in names for machine in members_of(name, where)))
 
 
-def _sight(context: FaultContext, target: str, *, is_ring: bool) -> dict[Station, list[Station]]:
+def _map_reachable(context: FaultContext, target: str, *, is_ring: bool) -> dict[Station, list[Station]]:
     """Map each machine to the machines that it can still reach in a ring or bridge partition.
 
     ``target`` lists the ring in order, or one half, the bridge machine and the other half.

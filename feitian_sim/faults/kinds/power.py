@@ -12,7 +12,7 @@ from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.kinds.machines import is_lost, lose
 from feitian_sim.faults.targets import select
-from feitian_sim.faults.timing import Streams, lasting_ns
+from feitian_sim.faults.timing import Streams, draw_duration_ns
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, written
 from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
@@ -74,7 +74,7 @@ class RackPowerLoss(Fault):
                     machine
                 ):
                     replace = lose(context, machine, self.kind)
-                    after_ns = lasting_ns(self.replace_after, machine.name, streams)
+                    after_ns = draw_duration_ns(self.replace_after, machine.name, streams)
                     if after_ns is not None:
                         context.sim.call_later(after_ns, replace)
             restore()

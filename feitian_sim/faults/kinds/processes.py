@@ -48,7 +48,7 @@ class ProcessFault(Fault):
         return "" if process is not None and process.alive else "the process does not run"
 
 
-def _process(context: FaultContext, name: str) -> Daemon:
+def _get_process(context: FaultContext, name: str) -> Daemon:
     process = context.process(name)
     assert process is not None, f"there is no process {name}"
     return process
@@ -91,7 +91,7 @@ class ProcessKill(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process. It restarts when its machine reboots or when the last fault on the process ends."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         context.holds.take("process", target)
         process.kill()
 
@@ -121,7 +121,7 @@ class ProcessPause(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Pause the process. It resumes when its last pause ends; if it died meanwhile, it stays as it is."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         incarnation = process.incarnation
 
         def resume() -> None:
@@ -164,7 +164,7 @@ class ProcessCrashAt(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process or its machine at the chosen disk sync, and restart it after ``restart_after``."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         machine, watched = process.machine, process.owner
         left = [self.count]
         finish = context.finish
@@ -172,7 +172,7 @@ class ProcessCrashAt(ProcessFault):
         what = "machine" if self.machine else "process"
         name = machine.name if self.machine else target
 
-        def synced(point: SyncPoint, owner: Owner) -> None:
+        def on_sync(point: SyncPoint, owner: Owner) -> None:
             if point != self.point or watched not in (owner, owner.whole):
                 return
             left[0] -= 1
@@ -196,11 +196,11 @@ class ProcessCrashAt(ProcessFault):
 
         def stop() -> None:
             for watches in process.list_sync_watches():
-                if synced in watches:
-                    watches.remove(synced)
+                if on_sync in watches:
+                    watches.remove(on_sync)
 
         for watches in process.list_sync_watches():
-            watches.append(synced)
+            watches.append(on_sync)
         return stop
 
 
@@ -218,7 +218,7 @@ class ProcessReplyLoss(ProcessFault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Lose the replies of the process and of those that run under it, also after restarts."""
         assert context.kuafu is not None, "replies are lost in a run without RPC"
-        context.kuafu.losing_replies.append(process := _process(context, target))
+        context.kuafu.losing_replies.append(process := _get_process(context, target))
         process.machine.announce()
         lost_replies = context.kuafu.lost_replies
         context.expect_increase(target, "the process sent no reply while it lasted", lambda: lost_replies[process.name])
@@ -243,7 +243,7 @@ class ProcessSlow(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow the process down by ``factor``, on top of any slowdown of its machine."""
-        return context.slow_down(_process(context, target), target, self.factor)
+        return context.slow_down(_get_process(context, target), target, self.factor)
 
 
 class ProcessRunaway(ProcessFault):
@@ -275,7 +275,7 @@ class ProcessRunaway(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Occupy ``cores`` CPU cores, in addition to those occupied by other runaway faults."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         process.runaway_cores += self.cores
 
         def end() -> None:
@@ -307,7 +307,7 @@ class MemoryLeak(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Start leaking memory at ``leak_rate``, in addition to any other leaks."""
-        return _process(context, target).leak(self.leak_rate // 8)
+        return _get_process(context, target).leak(self.leak_rate // 8)
 
 
 class ProcessRestartStorm(ProcessFault):
@@ -336,7 +336,7 @@ class ProcessRestartStorm(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process every ``interval``; its supervisor restarts it unless another fault keeps it down."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         lasts = [True]
 
         def kill() -> None:

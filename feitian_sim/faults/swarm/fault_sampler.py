@@ -145,7 +145,7 @@ class FaultSampler:
         timeouts = self._until_ns / 1_000_000 / self.targets.timeout_ms
         return int(self.between(1, 2 + 5 * timeouts)) - 1
 
-    def left(self, when: Line) -> str:
+    def compute_time_left(self, when: Line) -> str:
         """Return the time from the end of the fault ``when`` to the end of the fault phase; at least 1us."""
         at_us, lasts_us = (int(str(when[key]).removesuffix("us")) for key in ("at", "duration"))
         return f"{max(1, self._until_ns // _US - at_us - lasts_us)}us"
@@ -176,7 +176,7 @@ class FaultSampler:
         groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
         return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
 
-    def aimed(self, probability: float = _AIMED_MACHINES) -> Line | None:
+    def aim_at_focus(self, probability: float = _AIMED_MACHINES) -> Line | None:
         """With this probability, pick a target that names one process of the focus, or its machine; otherwise None."""
         draw, systems = self._aiming, self.targets.aim.targets
         if not systems or not draw.chance(probability):
@@ -189,12 +189,12 @@ class FaultSampler:
     def host(self) -> Line:
         """Pick a random target for a fault of one machine or its link."""
         machine = self.machine()
-        return self.aimed() or {"machine": machine}
+        return self.aim_at_focus() or {"machine": machine}
 
     def process(self) -> Line:
         """Pick a random target for a process fault: half of the time, a process of the focus."""
         anywhere = self._any_process()
-        return self.aimed(_AIMED_PROCESSES) or anywhere
+        return self.aim_at_focus(_AIMED_PROCESSES) or anywhere
 
     def _any_process(self) -> Line:
         """Usually a leader-election group member, often the leader."""

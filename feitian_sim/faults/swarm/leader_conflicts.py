@@ -8,7 +8,7 @@ from __future__ import annotations
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, Line
 
 
-def leader_churn(draw: FaultSampler) -> Line:
+def draw_leader_churn(draw: FaultSampler) -> Line:
     """Cut off, clog or pause each successive leader for longer than the election timeout.
 
     This produces two members that both believe they are the leader, each with writes that the other does not have.
@@ -36,7 +36,7 @@ def crash_when_requested(draw: FaultSampler) -> Line:
     return {
         "kind": "process-crash-at",
         "at": when["at"],
-        "duration": draw.left(when),
+        "duration": draw.compute_time_left(when),
         "restart_after": when["duration"],
         "point": draw.of(("before-sync", "after-sync")),
         "machine": draw.chance(0.8),
@@ -44,7 +44,7 @@ def crash_when_requested(draw: FaultSampler) -> Line:
     }
 
 
-def bridge(draw: FaultSampler) -> Line:
+def draw_bridge(draw: FaultSampler) -> Line:
     """Split an election group into two halves joined by one member, which alone can prevent a second leader."""
     return {
         "kind": "network-partition",
@@ -54,7 +54,7 @@ def bridge(draw: FaultSampler) -> Line:
     }
 
 
-def member_link(draw: FaultSampler) -> Line:
+def draw_member_link(draw: FaultSampler) -> Line:
     """Cut one link inside an election group, mostly between the leader and a follower."""
     role = draw.of(draw.targets.groups)
     return {
@@ -78,7 +78,7 @@ def isolate_leader(draw: FaultSampler) -> Line:
     }
 
 
-def restart_loop(draw: FaultSampler) -> Line:
+def draw_restart_loop(draw: FaultSampler) -> Line:
     """Kill and quickly restart an election group member many times, to test that it tolerates losing state."""
     role = draw.of(draw.targets.groups)
     every_ms = draw.between(0.1, 0.5) * draw.targets.timeout_ms

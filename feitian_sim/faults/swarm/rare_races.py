@@ -10,7 +10,7 @@ TUBOS = "fuxi.tubo"
 _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
-def long_outage(draw: FaultSampler) -> list[Line]:
+def draw_long_outage(draw: FaultSampler) -> list[Line]:
     """Stop a chunk server for most of the fault phase, so that it returns with already re-replicated chunks."""
     machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
     process = {"role": CHUNK_SERVERS, "machine": machine}
@@ -18,7 +18,7 @@ def long_outage(draw: FaultSampler) -> list[Line]:
     return [draw.of((kill, {"kind": "process-pause", **when, "target": process}))]
 
 
-def unwatched(draw: FaultSampler) -> list[Line]:
+def kill_unwatched(draw: FaultSampler) -> list[Line]:
     """Kill processes unobserved, while their machines' Tubo agents are down or their machine is cut off.
 
     Commands to start and to stop workers are retried until a Tubo is back, and then arrive in any order.

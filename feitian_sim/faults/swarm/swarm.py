@@ -17,14 +17,14 @@ from types import MappingProxyType
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.faults.swarm.leader_conflicts import (
-    bridge,
     crash_when_requested,
+    draw_bridge,
+    draw_leader_churn,
+    draw_member_link,
+    draw_restart_loop,
     isolate_leader,
-    leader_churn,
-    member_link,
-    restart_loop,
 )
-from feitian_sim.faults.swarm.rare_races import CHUNK_SERVERS, TUBOS, long_outage, unwatched
+from feitian_sim.faults.swarm.rare_races import CHUNK_SERVERS, TUBOS, draw_long_outage, kill_unwatched
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.random_streams import stream_key
 
@@ -32,22 +32,22 @@ _MS = 1_000_000
 _US = 1_000
 
 
-def _kill(draw: FaultSampler) -> Line:
+def _draw_kill(draw: FaultSampler) -> Line:
     when = draw.outage(1500)
     return {"kind": "process-kill", "at": when["at"], "restart_after": when["duration"], "target": draw.process()}
 
 
-def _pause(draw: FaultSampler) -> Line:
+def _draw_pause(draw: FaultSampler) -> Line:
     return {"kind": "process-pause", **draw.outage(1000, 20), "target": draw.process()}
 
 
-def _crash_at(draw: FaultSampler) -> Line:
+def _draw_crash_at(draw: FaultSampler) -> Line:
     when = draw.outage(400, 1)
     return {
         "kind": "process-crash-at",
         "at": when["at"],
         # The fault waits for a sync only as long as the process can be back before the phase ends.
-        "duration": draw.left(when),
+        "duration": draw.compute_time_left(when),
         "restart_after": when["duration"],
         "point": draw.of(("before-sync", "after-sync")),
         "machine": draw.chance(0.7),
@@ -56,24 +56,24 @@ def _crash_at(draw: FaultSampler) -> Line:
     }
 
 
-def _crash(draw: FaultSampler) -> Line:
+def _draw_crash(draw: FaultSampler) -> Line:
     return {"kind": "machine-crash", **draw.outage(1500), "target": draw.host()}
 
 
-def _slow_machine(draw: FaultSampler) -> Line:
+def _draw_slow_machine(draw: FaultSampler) -> Line:
     factor = round(draw.between(2, 40), 1)
     return {"kind": "machine-slow", **draw.when(2000), "factor": factor, "target": draw.host()}
 
 
-def _slow_disk(draw: FaultSampler) -> Line:
+def _draw_slow_disk(draw: FaultSampler) -> Line:
     return {"kind": "disk-slow", **draw.when(2000), "factor": round(draw.between(2, 60), 1), "target": draw.disk()}
 
 
-def _torn(draw: FaultSampler) -> Line:
+def _draw_torn_write(draw: FaultSampler) -> Line:
     return {"kind": "disk-torn", **draw.when(2000, 100), "target": draw.disk()}
 
 
-def _io(draw: FaultSampler) -> Line:
+def _draw_io_failure(draw: FaultSampler) -> Line:
     kind = draw.of(("disk-fsync-fail", "disk-io-error", "disk-hang", "disk-readonly"))
     when = draw.outage(800, 10)
     if kind == "disk-fsync-fail":
@@ -83,7 +83,7 @@ def _io(draw: FaultSampler) -> Line:
     return {"kind": kind, **when, "target": draw.disk()}
 
 
-def _cut(draw: FaultSampler) -> Line:
+def _draw_partition(draw: FaultSampler) -> Line:
     line: Line = {"kind": "network-partition", **draw.outage(2000, 150, hasty=False)}
     line["direction"] = draw.of(("both", "both", "in", "out"))
     groups, timing = draw.targets.groups, dict(line)
@@ -100,15 +100,15 @@ def _cut(draw: FaultSampler) -> Line:
         line["split"] = draw.of(("one", "majority"))
     else:
         line["groups"] = [[draw.machine()]]
-    return timing | {"split": "one", "target": target} if (target := draw.aimed()) else line
+    return timing | {"split": "one", "target": target} if (target := draw.aim_at_focus()) else line
 
 
-def _loss(draw: FaultSampler) -> Line:
+def _draw_message_loss(draw: FaultSampler) -> Line:
     loss = round(draw.between(0.01, 0.6), 3)
     return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.nics()}
 
 
-def _delay(draw: FaultSampler) -> Line:
+def _draw_delay(draw: FaultSampler) -> Line:
     delay = f"{int(draw.between(0.2, 300) * 1000)}us"
     return {
         "kind": "network-delay",
@@ -119,7 +119,7 @@ def _delay(draw: FaultSampler) -> Line:
     }
 
 
-def _jitter(draw: FaultSampler) -> Line:
+def _draw_jitter(draw: FaultSampler) -> Line:
     maximum = f"{int(draw.between(1, 200) * 1000)}us"
     line: Line = {
         "kind": "network-delay",
@@ -133,45 +133,45 @@ def _jitter(draw: FaultSampler) -> Line:
     return line
 
 
-def _duplicate(draw: FaultSampler) -> Line:
+def _draw_duplication(draw: FaultSampler) -> Line:
     after = f"{int(draw.between(0.1, 300) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
     return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.nics()}
 
 
-def _reorder(draw: FaultSampler) -> Line:
+def _draw_reordering(draw: FaultSampler) -> Line:
     gap = f"{int(draw.between(0.5, 200) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
     return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.nics()}
 
 
-def _corrupt(draw: FaultSampler) -> Line:
+def _draw_corruption(draw: FaultSampler) -> Line:
     share = round(draw.between(0.01, 0.3), 3)
     return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.nics()}
 
 
-def _clog(draw: FaultSampler) -> Line:
+def _draw_clog(draw: FaultSampler) -> Line:
     if draw.targets.groups and draw.chance(0.3):
         target = {"role": draw.of(draw.targets.groups), "mode": "all"}
         return {"kind": "network-swizzle", **draw.when(1000, 50), "target": target}
     return {"kind": "network-clog", **draw.outage(800, 20), "target": draw.nics()}
 
 
-def _flap(draw: FaultSampler) -> Line:
+def _draw_flap(draw: FaultSampler) -> Line:
     period = f"{int(draw.between(5, 300) * 1000)}us"
     return {"kind": "network-flap", **draw.when(1500, 100), "period": period, "target": draw.host()}
 
 
-def _reset(draw: FaultSampler) -> Line:
+def _draw_reset(draw: FaultSampler) -> Line:
     kind = draw.of(("network-reset", "network-half-open"))
     return {"kind": kind, "at": draw.when(10)["at"], "target": {"machine": draw.machine()}}
 
 
-def _link(draw: FaultSampler) -> Line:
+def _draw_link_loss(draw: FaultSampler) -> Line:
     return {"kind": "link-loss", **draw.outage(1000), "target": draw.host()}
 
 
-def _clock(draw: FaultSampler) -> Line:
+def _draw_clock_fault(draw: FaultSampler) -> Line:
     clients, groups, target = draw.targets.clients, draw.targets.groups, {}
     if groups and draw.chance(0.5):
         # Mostly the leader holds leases.
@@ -196,29 +196,29 @@ def _clock(draw: FaultSampler) -> Line:
     return {"kind": "clock-freeze", **when, "which": "wall", "then": then, "target": target}
 
 
-def _slow_process(draw: FaultSampler) -> Line:
+def _draw_slow_process(draw: FaultSampler) -> Line:
     factor = round(draw.between(2, 40), 1)
     return {"kind": "process-slow", **draw.when(2000), "factor": factor, "target": draw.process()}
 
 
-def _storm(draw: FaultSampler) -> Line:
+def _draw_restart_storm(draw: FaultSampler) -> Line:
     interval = f"{int(draw.between(20, 600) * 1000)}us"
     return {"kind": "process-restart-storm", **draw.when(1500, 100), "interval": interval, "target": draw.process()}
 
 
-def _strip(draw: FaultSampler) -> Line:
+def _draw_pdu_failure(draw: FaultSampler) -> Line:
     rack = rack_of(draw.machine())
     share = draw.of((0.3, 0.5, 0.7))
     return {"kind": "rack-pdu", **draw.when(1500), "share": share, "target": {"rack": rack}}
 
 
-def _brownout(draw: FaultSampler) -> Line:
+def _draw_brownout(draw: FaultSampler) -> Line:
     line: Line = {"kind": "cluster-brownout", **draw.when(1500, 50), "factor": round(draw.between(1.2, 8), 1)}
     power_loss_duration = f"{int(draw.between(10, 800) * 1000)}us"
     return {**line, "power_loss_probability": draw.of((0.0, 0.1, 0.3, 0.6)), "power_loss_duration": power_loss_duration}
 
 
-def _rolling(draw: FaultSampler) -> Line:
+def _draw_rolling_restart(draw: FaultSampler) -> Line:
     role = draw.of(draw.targets.groups if draw.targets.groups and draw.chance(0.7) else draw.targets.restartable)
     down, pause = (f"{int(draw.between(5, longest) * 1000)}us" for longest in (400, 300))
     line: Line = {"kind": "operator-rolling-restart", **draw.when(3000, 300, hasty=False), "down": down, "pause": pause}
@@ -228,36 +228,36 @@ def _rolling(draw: FaultSampler) -> Line:
     return {**line, "target": {"role": role, "mode": "all"}}
 
 
-def _rot(draw: FaultSampler) -> Line:
+def _draw_latent_damage(draw: FaultSampler) -> Line:
     kind = draw.of(("disk-bitrot", "disk-sector-error"))
-    target = _disk_of_chunks(draw)
+    target = _choose_chunk_disk(draw)
     return {"kind": kind, "at": draw.when(10)["at"], "target": target}
 
 
-def _disk_of_chunks(draw: FaultSampler) -> Line:
+def _choose_chunk_disk(draw: FaultSampler) -> Line:
     return {"machine": draw.of(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
 
 
-def _lost_or_misdirected_write(draw: FaultSampler) -> Line:
+def _draw_bad_write(draw: FaultSampler) -> Line:
     line: Line = {"kind": "disk-misdirect"} if draw.chance(0.6) else {"kind": "disk-lost-write", "of": "chunk"}
-    return {**line, "at": draw.when(10)["at"], "target": _disk_of_chunks(draw)}
+    return {**line, "at": draw.when(10)["at"], "target": _choose_chunk_disk(draw)}
 
 
-def _stale(draw: FaultSampler) -> Line:
-    return {"kind": "disk-stale-read", **draw.when(2000, 100), "target": _disk_of_chunks(draw)}
+def _draw_stale_read(draw: FaultSampler) -> Line:
+    return {"kind": "disk-stale-read", **draw.when(2000, 100), "target": _choose_chunk_disk(draw)}
 
 
-def _full(draw: FaultSampler) -> Line:
-    target = _disk_of_chunks(draw) if CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
+def _draw_full_disk(draw: FaultSampler) -> Line:
+    target = _choose_chunk_disk(draw) if CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
     return {"kind": "disk-full", **draw.when(2000, 50), "free": draw.of(("0B", "0B", "64KiB", "2MiB")), "target": target}
 
 
-def _narrow(draw: FaultSampler) -> Line:
+def _draw_low_bandwidth(draw: FaultSampler) -> Line:
     factor = round(draw.between(0.0001, 0.3), 5)
     return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.nics()}
 
 
-def _one_message(draw: FaultSampler) -> Line:
+def _draw_message_fault(draw: FaultSampler) -> Line:
     machine = draw.machine()
     # Mostly between two members of a group, which exchange the most messages.
     fellows = [
@@ -273,84 +273,84 @@ def _one_message(draw: FaultSampler) -> Line:
     return line
 
 
-def _switch(draw: FaultSampler) -> Line:
+def _draw_switch_loss(draw: FaultSampler) -> Line:
     return {"kind": "switch-loss", **draw.outage(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
 
 
-def _rack_power_loss(draw: FaultSampler) -> Line:
+def _draw_rack_power_loss(draw: FaultSampler) -> Line:
     return {"kind": "rack-power-loss", **draw.outage(1500), "target": {"rack": rack_of(draw.machine())}}
 
 
-def _on_zone(kind: str) -> Callable[[FaultSampler], Line]:
+def _create_zone_family(kind: str) -> Callable[[FaultSampler], Line]:
     # Up to 8 s, so that some outages outlast the timeouts after which data is repaired and VMs are replaced.
     return lambda draw: {"kind": kind, **draw.when(8000, 200), "target": {"zone": draw.of(tuple(draw.targets.zones))}}
 
 
-def _no_launch(draw: FaultSampler) -> Line:
+def _draw_launch_failure(draw: FaultSampler) -> Line:
     target: Line = {"role": TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
     return {"kind": "process-launch-fail", **draw.when(2000, 100), "target": target}
 
 
-def _leak(draw: FaultSampler) -> Line:
+def _draw_memory_leak(draw: FaultSampler) -> Line:
     when = draw.when(2000, 50)
     # So fast that the memory is full up to four times while it lasts, or only half.
     bytes_per_s = draw.targets.memory_bytes * draw.between(0.5, 4) * 1e6 / int(when["duration"].removesuffix("us"))
     return {"kind": "memory-leak", **when, "leak_rate": f"{int(bytes_per_s / 1e6) + 1}MB/s", "target": draw.process()}
 
 
-def _runaway(draw: FaultSampler) -> Line:
+def _draw_runaway(draw: FaultSampler) -> Line:
     return {"kind": "process-runaway", **draw.when(2000, 50), "cores": draw.of((1, 4, 256)), "target": draw.process()}
 
 
 #: Each family with the function that draws one injection. The names are also those of random streams.
 FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingProxyType(
     {
-        "kill": _kill,
-        "crash": _crash,
-        "pause": _pause,
-        "crash-at": _crash_at,
-        "slow-machine": _slow_machine,
-        "slow-disk": _slow_disk,
-        "torn": _torn,
-        "io": _io,
-        "partition": _cut,
-        "loss": _loss,
-        "delay": _delay,
-        "link": _link,
-        "jitter": _jitter,
-        "copies": _duplicate,
-        "overtaking": _reorder,
-        "flips": _corrupt,
-        "clog": _clog,
-        "flap": _flap,
-        "reset": _reset,
-        "clock": _clock,
-        "slow-process": _slow_process,
-        "storm": _storm,
-        "strip": _strip,
-        "brownout": _brownout,
-        "rolling": _rolling,
-        "rot": _rot,
-        "lost-or-misdirected-write": _lost_or_misdirected_write,
-        "stale": _stale,
-        "full": _full,
-        "narrow": _narrow,
-        "one-message": _one_message,
-        "switch": _switch,
-        "dark-rack": _rack_power_loss,
-        "no-launch": _no_launch,
-        "leak": _leak,
-        "runaway": _runaway,
-        "long-outage": long_outage,
-        "unwatched": unwatched,
-        "leader-churn": leader_churn,
+        "kill": _draw_kill,
+        "crash": _draw_crash,
+        "pause": _draw_pause,
+        "crash-at": _draw_crash_at,
+        "slow-machine": _draw_slow_machine,
+        "slow-disk": _draw_slow_disk,
+        "torn": _draw_torn_write,
+        "io": _draw_io_failure,
+        "partition": _draw_partition,
+        "loss": _draw_message_loss,
+        "delay": _draw_delay,
+        "link": _draw_link_loss,
+        "jitter": _draw_jitter,
+        "copies": _draw_duplication,
+        "overtaking": _draw_reordering,
+        "flips": _draw_corruption,
+        "clog": _draw_clog,
+        "flap": _draw_flap,
+        "reset": _draw_reset,
+        "clock": _draw_clock_fault,
+        "slow-process": _draw_slow_process,
+        "storm": _draw_restart_storm,
+        "strip": _draw_pdu_failure,
+        "brownout": _draw_brownout,
+        "rolling": _draw_rolling_restart,
+        "rot": _draw_latent_damage,
+        "lost-or-misdirected-write": _draw_bad_write,
+        "stale": _draw_stale_read,
+        "full": _draw_full_disk,
+        "narrow": _draw_low_bandwidth,
+        "one-message": _draw_message_fault,
+        "switch": _draw_switch_loss,
+        "dark-rack": _draw_rack_power_loss,
+        "no-launch": _draw_launch_failure,
+        "leak": _draw_memory_leak,
+        "runaway": _draw_runaway,
+        "long-outage": draw_long_outage,
+        "unwatched": kill_unwatched,
+        "leader-churn": draw_leader_churn,
         "crash-when-asked": crash_when_requested,
         "isolate-leader": isolate_leader,
-        "bridge": bridge,
-        "restart-loop": restart_loop,
-        "zone-loss": _on_zone("zone-loss"),
-        "zone-partition": _on_zone("zone-partition"),
-        "member-link": member_link,
+        "bridge": draw_bridge,
+        "restart-loop": draw_restart_loop,
+        "zone-loss": _create_zone_family("zone-loss"),
+        "zone-partition": _create_zone_family("zone-partition"),
+        "member-link": draw_member_link,
     }
 )
 #: Stream names of renamed families. They keep their former names, because recorded seeds depend on them.
@@ -468,7 +468,7 @@ def can_draw_faults(profile: str, targets: FaultTargets) -> bool:
     return any(_can_inject(family, targets) for family in PROFILES[profile].on)
 
 
-def _inject(family: str, draw: FaultSampler) -> list[Line]:
+def _draw_injection(family: str, draw: FaultSampler) -> list[Line]:
     drawn = FAMILIES[family](draw)
     return drawn if isinstance(drawn, list) else [drawn]
 
@@ -482,7 +482,7 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
         if family in families and _can_inject(family, targets)
         for key in [stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
         for draw in [FaultSampler(Stream(key), _select_targets(family, targets), until_ns)] * _SAMPLES
-        for line in _inject(family, draw)
+        for line in _draw_injection(family, draw)
     }
 
 
@@ -493,7 +493,7 @@ def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_
         kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
     if any(_max_down(len(targets.roles[role]), down_of) for role in targets.groups):
         kinds |= {"machine-crash", "network-partition", "network-flap"}
-    if _dispensable_zones(targets, down_of):
+    if _list_dispensable_zones(targets, down_of):
         kinds |= set(_ON_ZONES)
     return kinds
 
@@ -522,11 +522,11 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.injections)):
-            lines += _inject(family, draw)
+            lines += _draw_injection(family, draw)
     return lines
 
 
-def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int, failover_ns: int) -> Line:
+def _draw_permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int, failover_ns: int) -> Line:
     """Generate a random permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
@@ -567,7 +567,7 @@ def _max_down(members: int, down_of: Callable[[int], int]) -> int:
     return min(down_of(members), (members - 1) // 2)
 
 
-def _dispensable_zones(targets: FaultTargets, down_of: Callable[[int], int]) -> list[str]:
+def _list_dispensable_zones(targets: FaultTargets, down_of: Callable[[int], int]) -> list[str]:
     """The zones that may stay out: no group has more members there than may be down, and enough racks remain."""
     groups = [targets.roles[role] for role in targets.groups]
     return [
@@ -598,7 +598,7 @@ def draw_core(
     longer than ``failover_ns``, the silence after which a leader is replaced.
     """
     zones = [
-        zone for zone in _dispensable_zones(targets, down_of) if targets.client_hosts.isdisjoint(targets.zones[zone])
+        zone for zone in _list_dispensable_zones(targets, down_of) if targets.client_hosts.isdisjoint(targets.zones[zone])
     ]
     if zones and stream.uniform() < _ZONE_STAYS_OUT:
         zone, kind = stream.choice(zones), stream.choice(_ON_ZONES)
@@ -628,6 +628,6 @@ def draw_core(
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
-        lines.append(_permanent_fault(stream, machine, after_ns, timeout_ns, failover_ns))
+        lines.append(_draw_permanent_fault(stream, machine, after_ns, timeout_ns, failover_ns))
     core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core

@@ -118,11 +118,13 @@ def draw_chains(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     own = [kind for kind in kinds.occurrences if kind.in_focus or kind.is_hosted]
     lines = []
     if draw.chance(0.75):
-        lines += _outages(draw, kinds.until_ns // 1000)
+        lines += _draw_outages(draw, kinds.until_ns // 1000)
         # These cost nothing unless the outages lead to them, so there are many.
         recovery = [kind for kind in own if kind.follows_faults or not kind.count]
-        lines += _triggers(stream, kinds, [kind for kind in recovery if kind.in_focus] or recovery, _MAX_TRIGGERS)
-    lines += _triggers(stream, kinds, own, 1 + stream.integer(3 if lines else _MAX_TRIGGERS))
+        lines += _draw_chain_triggers(
+            stream, kinds, [kind for kind in recovery if kind.in_focus] or recovery, _MAX_TRIGGERS
+        )
+    lines += _draw_chain_triggers(stream, kinds, own, 1 + stream.integer(3 if lines else _MAX_TRIGGERS))
     replies = [kind for kind in own if kind.key == "reply" and kind.in_focus and "emitter" in kind.processes]
     if draw.chance(0.5):
         for place in stream.permutation(len(replies)).tolist()[:_MAX_TRIGGERS]:
@@ -149,14 +151,14 @@ def draw_step_failures(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     lines = _crash_points(draw, kinds, outgoing) if outgoing and style < 0.5 else []
     if not lines and draw.chance(0.4):
         # Recovery makes calls of its own.
-        lines += _outages(draw, kinds.until_ns // 1000)
+        lines += _draw_outages(draw, kinds.until_ns // 1000)
     else:
         calls = [kind for kind in calls if lines or not kind.follows_faults] or calls
     if not outgoing or style > 0.35:
         # Mostly a call to another system, whose failure the systems under check must handle themselves.
         for _ in range(2 + stream.integer(4)):
             lines.append(
-                _failing_calls(draw, kinds.until_ns // 1000, outgoing if outgoing and draw.chance(0.6) else calls)
+                _draw_call_failure(draw, kinds.until_ns // 1000, outgoing if outgoing and draw.chance(0.6) else calls)
             )
     return lines
 
@@ -164,7 +166,7 @@ def draw_step_failures(stream: Stream, kinds: TriggerKinds) -> list[Line]:
 def draw_failing_calls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     """In one seed of five, let one kind of call fail, of any system."""
     draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
-    return [_failing_calls(draw, kinds.until_ns // 1000, kinds.calls)] if kinds.calls and draw.chance(0.2) else []
+    return [_draw_call_failure(draw, kinds.until_ns // 1000, kinds.calls)] if kinds.calls and draw.chance(0.2) else []
 
 
 def draw_leadership_stalls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
@@ -179,8 +181,8 @@ def draw_leadership_stalls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
         return []
     lines: list[Line] = []
     for _ in range(1 + stream.integer(3)):
-        window = _weighted(draw, windows, [4 if kind.in_focus or kind.is_hosted else 1 for kind in windows])
-        lasts_us = max(1, int(_noticed_us(draw, _LONGEST * phase_us) * draw.of((1, 1, 1, 0.5))))
+        window = _choose_by_weight(draw, windows, [4 if kind.in_focus or kind.is_hosted else 1 for kind in windows])
+        lasts_us = max(1, int(_draw_noticed_outage_us(draw, _LONGEST * phase_us) * draw.of((1, 1, 1, 0.5))))
         until_us = phase_us - lasts_us
         # What is rare is awaited from the start; what is frequent, from any time.
         is_rare = window.count < 10 or window.follows_faults
@@ -189,7 +191,7 @@ def draw_leadership_stalls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
             # Elections and explicit renewals need a failure.
             role = window.role if window.role in kinds.targets.groups else draw.of(kinds.targets.groups)
             start_us = int(0.3 * stream.uniform() * until_us)
-            down = f"{int(_noticed_us(draw, _LONGEST * phase_us)) + 1}us"
+            down = f"{int(_draw_noticed_outage_us(draw, _LONGEST * phase_us)) + 1}us"
             lines.append({"kind": "process-pause", "at": f"{start_us}us", "duration": down, "target": {"leader": role}})
         lines.append(
             {
@@ -222,16 +224,18 @@ def draw_reconnections(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     ]
 
 
-def _failing_calls(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence]) -> Line:
+def _draw_call_failure(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence]) -> Line:
     """Let one kind of call fail, often for so long that its callers stop retrying."""
-    kind, effects = _weighted(draw, among, [kind.count.bit_length() for kind in among]), draw.of(_EFFECTS)
-    lasts_us = int(_noticed_us(draw, 0.7 * phase_us) if draw.chance(0.4) else draw.between(0.3, 0.7) * phase_us)
+    kind, effects = _choose_by_weight(draw, among, [kind.count.bit_length() for kind in among]), draw.of(_EFFECTS)
+    lasts_us = int(
+        _draw_noticed_outage_us(draw, 0.7 * phase_us) if draw.chance(0.4) else draw.between(0.3, 0.7) * phase_us
+    )
     # The loads get some work done first, so that there is something to lose.
     at_us = int((0.3 + 0.7 * draw.stream.uniform()) * (phase_us - lasts_us))
     line: Line = {"kind": "rpc-failure", "at": f"{at_us}us", "duration": f"{lasts_us}us", "message": kind.name}
     line |= {"effects": list(effects), "share": draw.of((1.0, 1.0, 0.5, 0.2))}
     if "stall" in effects:
-        line["delay"] = f"{int(_noticed_us(draw, lasts_us) * draw.between(0.02, 1)) + 1}us"
+        line["delay"] = f"{int(_draw_noticed_outage_us(draw, lasts_us) * draw.between(0.02, 1)) + 1}us"
     if kind.caller:
         line["caller"] = kind.caller
     return line | {"target": {"machine": list(draw.targets.servers), "mode": "all"}}
@@ -246,7 +250,7 @@ def _crash_points(draw: FaultSampler, kinds: TriggerKinds, outgoing: Sequence[Oc
     part_us = kinds.until_ns // 1000 // (_CRASH_POINTS + 1)
     lines: list[Line] = []
     for part in range(1, _CRASH_POINTS + 1):
-        kind = _weighted(draw, outgoing, [sqrt(kind.count) for kind in outgoing])
+        kind = _choose_by_weight(draw, outgoing, [sqrt(kind.count) for kind in outgoing])
         when = {**kind.when, "nth": 1 + draw.stream.integer(1 + kind.count // (4 * _CRASH_POINTS))}
         if draw.chance(0.3):
             when["delay"] = f"{int(draw.between(50, 3000))}us"
@@ -256,34 +260,39 @@ def _crash_points(draw: FaultSampler, kinds: TriggerKinds, outgoing: Sequence[Oc
             {"kind": "process-kill", "target": {"party": "peer"}, "when": when, **timing, "restart_after": f"{down_us}us"}
         )
     recovery = [kind for kind in kinds.occurrences if kind.follows_faults and (kind.in_focus or kind.is_hosted)]
-    return lines + _triggers(draw.stream, kinds, recovery, draw.stream.integer(3))
+    return lines + _draw_chain_triggers(draw.stream, kinds, recovery, draw.stream.integer(3))
 
 
-def _triggers(stream: Stream, kinds: TriggerKinds, among: Sequence[Occurrence], count: int) -> list[Line]:
+def _draw_chain_triggers(stream: Stream, kinds: TriggerKinds, among: Sequence[Occurrence], count: int) -> list[Line]:
     narrowed = replace(kinds, occurrences=tuple(among))
     return [draw_trigger(stream, narrowed, _LONGEST_IN_CHAINS) for _ in range(count if among else 0)]
 
 
-def _outages(draw: FaultSampler, phase_us: int) -> list[Line]:
+def _draw_outages(draw: FaultSampler, phase_us: int) -> list[Line]:
     """Take out one process under check after the other, each for long enough that its peers notice."""
     lines: list[Line] = []
     at_us = int(draw.between(0.1, 0.25) * phase_us)
-    while at_us + (lasts_us := int(_noticed_us(draw, _LONGEST_IN_CHAINS * phase_us))) < phase_us:
+    while at_us + (lasts_us := int(_draw_noticed_outage_us(draw, _LONGEST_IN_CHAINS * phase_us))) < phase_us:
         kind = draw.of(("process-kill", "process-pause") * 2 + ("machine-crash", "network-partition"))
-        line: Line = {"kind": kind, "at": f"{at_us}us", "target": draw.aimed(1.0), _lasting(kind): f"{lasts_us}us"}
+        line: Line = {
+            "kind": kind,
+            "at": f"{at_us}us",
+            "target": draw.aim_at_focus(1.0),
+            _get_duration_key(kind): f"{lasts_us}us",
+        }
         lines.append(line | {"split": "one"} if kind == "network-partition" else line)
         at_us += lasts_us + 1 + int(draw.between(0.04, 0.16) * phase_us)
     return lines
 
 
-def _noticed_us(draw: FaultSampler, longest_us: float) -> float:
+def _draw_noticed_outage_us(draw: FaultSampler, longest_us: float) -> float:
     """Pick the length of an outage that outlasts one of the scenario's timeouts, mostly of a system under check."""
     pools = ([time_ns / 1000 for time_ns in pool if time_ns / 1000 < longest_us] for pool in draw.targets.aim.timeouts_ns)
     timeouts_us = draw.of([pool for pool in pools if pool] or [[draw.targets.timeout_ms * 1000]])
     return float(min(draw.of(timeouts_us) * draw.between(1, 3), longest_us))
 
 
-def _lasting(kind: str) -> str:
+def _get_duration_key(kind: str) -> str:
     return "restart_after" if kind == "process-kill" else "duration"
 
 
@@ -293,10 +302,10 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
     With its repeats it lasts at most the share ``longest`` of the first phase.
     """
     draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
-    awaited = _awaited(draw, kinds.occurrences)
+    awaited = _choose_occurrence(draw, kinds.occurrences)
     phase_us, timeout_us = kinds.until_ns // 1000, kinds.targets.timeout_ms * 1000
     longest_us = max(1.0, longest * phase_us)
-    line = _action(draw, awaited)
+    line = _draw_action(draw, awaited)
     is_reply_loss = line["kind"] == "process-reply-loss"
     # At once; or before what the step has sent is on the wire; or within the next round trips and syncs; or while a
     # timeout runs.
@@ -308,7 +317,7 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
         # Back before anyone takes over.
         lasts_us = draw.between(1000, timeout_us)
     elif draw.chance(0.6):
-        lasts_us = _noticed_us(draw, longest_us)
+        lasts_us = _draw_noticed_outage_us(draw, longest_us)
     else:
         lasts_us = draw.between(min(max(timeout_us, longest_us / 10), longest_us), longest_us)
     lasts_us = int(min(lasts_us, longest_us))
@@ -325,11 +334,11 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
     times = min(2 + stream.integer(20 if is_reply_loss else 5), int(longest_us / max(lasts_us, 1)))
     if times > 1 and draw.chance(0.6):
         when |= {"every": int(draw.between(1, 1.5 + awaited.count / times)), "times": times}
-    lasting = _lasting(line["kind"])
+    lasting = _get_duration_key(line["kind"])
     return line | {"when": when, "start": f"{start_us}us", "until": f"{until_us}us", lasting: f"{lasts_us}us"}
 
 
-def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrence:
+def _choose_occurrence(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrence:
     """Pick what to wait for: mostly of the systems under check, and with a weight of 1 / log(count)."""
     circle = draw.stream.uniform()
     focus = [kind for kind in occurrences if (kind.in_focus if circle < _IN_FOCUS else kind.is_hosted)]
@@ -338,15 +347,15 @@ def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrenc
     weights = [
         (1.0 if kind.key == "fact" else 0.5) / (kind.count + 1).bit_length() if kind.count else 0.25 for kind in among
     ]
-    return _weighted(draw, among, weights)
+    return _choose_by_weight(draw, among, weights)
 
 
-def _weighted(draw: FaultSampler, among: Sequence[Occurrence], weights: Sequence[float]) -> Occurrence:
+def _choose_by_weight(draw: FaultSampler, among: Sequence[Occurrence], weights: Sequence[float]) -> Occurrence:
     bounds = list(accumulate(weights))
     return among[min(bisect_right(bounds, draw.stream.uniform() * bounds[-1]), len(among) - 1)]
 
 
-def _action(draw: FaultSampler, awaited: Occurrence) -> Line:
+def _draw_action(draw: FaultSampler, awaited: Occurrence) -> Line:
     """Pick the kind of fault and its victim: mostly the server concerned, else a peer, or a leader or follower."""
     serving = "peer" if awaited.key == "message" else "emitter"
     if serving in awaited.processes and draw.chance(0.4 if awaited.key == "reply" else 0.1):

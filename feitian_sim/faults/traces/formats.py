@@ -140,7 +140,7 @@ FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
 )
 
 
-def resolved(config: TraceConfig) -> TraceFormat:
+def resolve_format(config: TraceConfig) -> TraceFormat:
     """Return the trace format that ``config`` names, with the overrides in ``config`` applied."""
     known = FORMATS[config.format] if config.format is not None else None
     file = config.file or (known.file if known else None)

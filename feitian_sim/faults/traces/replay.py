@@ -25,8 +25,8 @@ from typing import Any
 
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.fault import Unit
-from feitian_sim.faults.targets import unknown
-from feitian_sim.faults.traces.formats import TraceConfig, TraceFormat, resolved
+from feitian_sim.faults.targets import describe_unknown
+from feitian_sim.faults.traces.formats import TraceConfig, TraceFormat, resolve_format
 from feitian_sim.faults.traces.rows import BadRow, Row, rows, start_instant_ns
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError
@@ -74,7 +74,7 @@ def read_trace(
     which the trace may supply. Raises ScenarioError for a missing file, for bad rows unless they are dropped, and when no
     row is injected.
     """
-    known = _needed(resolved(config), unit, ends)
+    known = _drop_unread_columns(resolve_format(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
     read = list(rows(path, known))
     listed = cluster.own_names
@@ -86,7 +86,7 @@ def read_trace(
     given = [_own_name(row) for row in read if isinstance(row, Row)]
     is_own = any("/".join(name.split("/")[:2]) in listed for name in given) or all(map(_OWN_NAME.fullmatch, given))
     fit = config.fit or ("names" if is_own else "fold")
-    unknown_rows = _unknown(read, unit, cluster) if fit == "names" else {}
+    unknown_rows = _find_unknown_parts(read, unit, cluster) if fit == "names" else {}
     read = [unknown_rows.get(row.line, row) for row in read]
     good = [row for row in read if isinstance(row, Row)]
     bad = [row for row in read if isinstance(row, BadRow)]
@@ -95,27 +95,31 @@ def read_trace(
     reasons = {"does not parse": len(bad) - len(unknown_rows), "not in the cluster": len(unknown_rows)}
     dropped = {reason: count for reason, count in reasons.items() if count}
     start_ns = _start_ns(config, good)
-    names = {"fold": _folded, "cut": _cut, "names": _named}[fit](good, unit, cluster)
+    names = {"fold": _place_by_folding, "cut": _cut, "names": _place_by_name}[fit](good, unit, cluster)
     if good and not any(names):
         raise ScenarioError(f"{path}: fit: cut leaves nothing, since its names are no positions: write fit: fold")
     injections: list[TraceInjection] = []
     for row, name in zip(good, names, strict=True):
         time_ns = round((row.time_ns - start_ns) * config.time_scale)
-        cause = row.left_out or _outside(config, row.time_ns - start_ns, time_ns, end_ns) or _unplaced(name)
+        cause = (
+            row.left_out
+            or _explain_outside_run(config, row.time_ns - start_ns, time_ns, end_ns)
+            or _explain_unplaced(name)
+        )
         if cause or name is None:
             dropped[cause] = dropped.get(cause, 0) + 1
         else:
-            injections.append(TraceInjection(time_ns, name, _scaled(row.down_ns, config.time_scale), row.line))
+            injections.append(TraceInjection(time_ns, name, _scale_downtime(row.down_ns, config.time_scale), row.line))
     if not injections:
         affected = [row for row, name in zip(good, names, strict=True) if name is not None and not row.left_out]
-        raise ScenarioError(f"{path}: {_nothing_to_inject(config, good, affected, start_ns, end_ns, dropped)}")
+        raise ScenarioError(f"{path}: {_explain_empty_trace(config, good, affected, start_ns, end_ns, dropped)}")
     injections.sort(key=lambda injection: (injection.time_ns, injection.line))
     return TraceReading(known.file, len(read), tuple(injections), dict(sorted(dropped.items())))
 
 
 def check_trace(config: TraceConfig, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
     """The problems of a trace's file, found without reading its rows; empty when there are none."""
-    known = resolved(config)
+    known = resolve_format(config)
     try:
         find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
         if config.start is not None:
@@ -125,7 +129,7 @@ def check_trace(config: TraceConfig, base_dir: Path | None, data_dirs: Sequence[
     return []
 
 
-def _needed(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
+def _drop_unread_columns(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
     """Return the format without the columns that this fault does not read, so the trace may omit them."""
     unread: dict[str, Any] = {} if unit == "disk" else {"disk": ()}
     if not ends:
@@ -133,7 +137,7 @@ def _needed(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
     return replace(known, columns=known.columns.model_copy(update=unread))
 
 
-def _nothing_to_inject(
+def _explain_empty_trace(
     config: TraceConfig,
     good: Sequence[Row],
     affected: Sequence[Row],
@@ -174,7 +178,7 @@ def _bad_row_message(path: Path, bad: Sequence[BadRow]) -> str:
 
 
 def _start_ns(config: TraceConfig, good: Sequence[Row]) -> int:
-    time_format = resolved(config).time_format
+    time_format = resolve_format(config).time_format
     if config.start is not None:
         try:
             return start_instant_ns(config.start, time_format)
@@ -184,7 +188,7 @@ def _start_ns(config: TraceConfig, good: Sequence[Row]) -> int:
     return 0 if first is None else first.midnight_ns
 
 
-def _outside(config: TraceConfig, since_start_ns: int, time_ns: int, end_ns: int | None) -> str:
+def _explain_outside_run(config: TraceConfig, since_start_ns: int, time_ns: int, end_ns: int | None) -> str:
     if since_start_ns < 0:
         return "before the window"
     if since_start_ns >= config.length:
@@ -192,11 +196,11 @@ def _outside(config: TraceConfig, since_start_ns: int, time_ns: int, end_ns: int
     return "after the end of the run" if end_ns is not None and time_ns >= end_ns else ""
 
 
-def _unplaced(name: str | None) -> str:
+def _explain_unplaced(name: str | None) -> str:
     return "beyond the cluster" if name is None else ""
 
 
-def _scaled(down_ns: int | None, scale: float) -> int | None:
+def _scale_downtime(down_ns: int | None, scale: float) -> int | None:
     return None if down_ns is None else round(down_ns * scale)
 
 
@@ -241,7 +245,7 @@ def _own_name(row: Row) -> str:
     return name
 
 
-def _unknown(read: Sequence[Row | BadRow], unit: Unit, cluster: ClusterConfig) -> dict[int, BadRow]:
+def _find_unknown_parts(read: Sequence[Row | BadRow], unit: Unit, cluster: ClusterConfig) -> dict[int, BadRow]:
     """Return a ``BadRow`` for each row that names a part missing from the cluster, keyed by line number."""
     where = places(cluster, {})
     names = where.disks if unit == "disk" else where.servers
@@ -249,18 +253,18 @@ def _unknown(read: Sequence[Row | BadRow], unit: Unit, cluster: ClusterConfig) -
     strange = [row for row in read if isinstance(row, Row) and not row.left_out and _own_name(row) not in there]
     # Looking for the nearest name takes long, and only the first rows are shown.
     return {
-        row.line: BadRow(row.line, unknown(unit, _own_name(row), names) if place < _SHOWN else "")
+        row.line: BadRow(row.line, describe_unknown(unit, _own_name(row), names) if place < _SHOWN else "")
         for place, row in enumerate(strange)
     }
 
 
-def _named(good: Sequence[Row], _unit: Unit, _cluster: ClusterConfig) -> list[str | None]:
+def _place_by_name(good: Sequence[Row], _unit: Unit, _cluster: ClusterConfig) -> list[str | None]:
     return [_own_name(row) for row in good]
 
 
-def _folded(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
+def _place_by_folding(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
     seen = _FirstSeen()
-    there = _servers(cluster)
+    there = _list_servers(cluster)
     names: list[str | None] = []
     for row in good:
         lap, rack = divmod(seen.number(row.rack), cluster.racks)
@@ -271,10 +275,10 @@ def _folded(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str
 
 
 def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
-    racks = _ranks(row.rack for row in good)
-    machines = _ranks(row.machine for row in good)
-    disks = _ranks(row.disk for row in good)
-    there = _servers(cluster)
+    racks = _rank_keys(row.rack for row in good)
+    machines = _rank_keys(row.machine for row in good)
+    disks = _rank_keys(row.disk for row in good)
+    there = _list_servers(cluster)
     names: list[str | None] = []
     for row in good:
         rack, machine, disk = racks[row.rack], machines[row.machine], disks[row.disk]
@@ -285,13 +289,13 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
     return names
 
 
-def _servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
+def _list_servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
     """Return the name and the number of disks of each server, grouped by rack."""
     names = (name for name, _ in cluster.inventory.named())
     return [[(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.by_rack()]
 
 
-def _ranks(keys: Iterable[Key]) -> dict[Key, int]:
+def _rank_keys(keys: Iterable[Key]) -> dict[Key, int]:
     distinct = dict.fromkeys(keys)
     return {key: rank for rank, key in enumerate(sorted(distinct, key=_numbers_by_value))}
 

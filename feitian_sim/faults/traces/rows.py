@@ -60,14 +60,16 @@ def rows(path: Path, known: TraceFormat) -> Iterator[Row | BadRow]:
         _, header = next(records, (1, None))
         if header is None:
             raise ScenarioError(f"{path}:1: the file is empty: a line of column names is needed first")
-        check_columns(path, 1, header, _named(known.columns, known.where), ": name the columns under trace.columns")
+        check_columns(
+            path, 1, header, _list_required_columns(known.columns, known.where), ": name the columns under trace.columns"
+        )
         for line, cells in records:
-            yield _row(line, header, cells, known)
+            yield _parse_row(line, header, cells, known)
 
 
 def instant_ns(text: str, time_format: TimeFormat) -> int:
     """Parse a trace timestamp into integer nanoseconds on the trace's clock. Raises ValueError."""
-    return _instant(text, time_format)[0]
+    return _parse_time(text, time_format)[0]
 
 
 def start_instant_ns(text: str, time_format: TimeFormat) -> int:
@@ -81,7 +83,7 @@ def start_instant_ns(text: str, time_format: TimeFormat) -> int:
             raise error from None
 
 
-def _instant(text: str, time_format: TimeFormat) -> tuple[int, int]:
+def _parse_time(text: str, time_format: TimeFormat) -> tuple[int, int]:
     """Parse a timestamp; return it and the preceding midnight in the trace's time zone, in nanoseconds.
 
     Numeric timestamps count from a midnight.
@@ -126,22 +128,22 @@ def _exact_ns(value: Decimal) -> int:
     return int(value.to_integral_value())
 
 
-def _named(columns: TraceColumns, where: Mapping[str, tuple[str, ...]]) -> tuple[str, ...]:
+def _list_required_columns(columns: TraceColumns, where: Mapping[str, tuple[str, ...]]) -> tuple[str, ...]:
     down = (columns.down_minutes,) if columns.down_minutes is not None else ()
     return (columns.time, *columns.rack, *columns.machine, *columns.disk, *down, *where)
 
 
-def _row(line: int, header: list[str], cells: list[str], known: TraceFormat) -> Row | BadRow:
+def _parse_row(line: int, header: list[str], cells: list[str], known: TraceFormat) -> Row | BadRow:
     if len(cells) != len(header):
         return BadRow(line, f"{len(cells)} cells found, {len(header)} needed, one for each column")
     record = dict(zip(header, cells, strict=True))
     columns = known.columns
-    time, left_out = record[columns.time].strip(), _left_out(record, known.where)
+    time, left_out = record[columns.time].strip(), _explain_exclusion(record, known.where)
     # A row that is not a failure needs only its time.
-    named = _names if left_out else _identity
+    named = _read_names if left_out else _read_identity
     down = None if left_out or columns.down_minutes is None else record[columns.down_minutes]
     try:
-        time_ns, midnight_ns = _instant(time, known.time_format)
+        time_ns, midnight_ns = _parse_time(time, known.time_format)
         return Row(
             line=line,
             time=time,
@@ -157,14 +159,14 @@ def _row(line: int, header: list[str], cells: list[str], known: TraceFormat) -> 
         return BadRow(line, str(error))
 
 
-def _identity(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[str, ...]:
+def _read_identity(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[str, ...]:
     for column in columns:
         if not record[column].strip():
             raise ValueError(f"column {column!r} is blank: the name of what failed is needed")
-    return _names(record, columns)
+    return _read_names(record, columns)
 
 
-def _names(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[str, ...]:
+def _read_names(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(record[column].strip() for column in columns)
 
 
@@ -175,7 +177,7 @@ def _down_ns(text: str) -> int:
         raise ValueError(f"{text!r} is not a time in minutes: 90 would be") from None
 
 
-def _left_out(record: Mapping[str, str], where: Mapping[str, tuple[str, ...]]) -> str:
+def _explain_exclusion(record: Mapping[str, str], where: Mapping[str, tuple[str, ...]]) -> str:
     for column, values in where.items():
         if record[column] not in values:
             return f"{column} is {record[column] or 'blank'}"

@@ -11,11 +11,11 @@ from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.lint.rules import uses_blocks
-from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
+from feitian_sim.scenario.invariants import ids_and_names, list_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.plugins.quorums import tolerated_members
+from feitian_sim.scenario.plugins.quorums import count_tolerated_members
 from feitian_sim.scenario.renamed import new_name
 from feitian_sim.scenario.roles import log_sizes
 
@@ -28,18 +28,18 @@ def check_is_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
     check = scenario.check
     if check is None:
         return
-    ids = ids_and_names(known_invariants(scenario.subsystems))
+    ids = ids_and_names(list_invariants(scenario.subsystems))
     for name in check.invariants or ():
         if name not in ids:
             yield partial_scenario.problem(
-                ("check", "invariants"), _unknown("invariant", name, ids, "feitian list invariants")
+                ("check", "invariants"), _describe_unknown("invariant", name, ids, "feitian list invariants")
             )
     if check.profile not in PROFILES:
-        yield partial_scenario.problem(("check", "profile"), _unknown("profile", check.profile, tuple(PROFILES)))
+        yield partial_scenario.problem(("check", "profile"), _describe_unknown("profile", check.profile, tuple(PROFILES)))
     names = tuple(load_names(scenario.load))
     for name in check.load_probability:
         if name not in names:
-            yield partial_scenario.problem(("check", "load_probability", name), _unknown("load", name, names))
+            yield partial_scenario.problem(("check", "load_probability", name), _describe_unknown("load", name, names))
     draws = check.invariants is None and check.liveness is None and check.profile != "none"
     if draws and check.faults_until + check.converge >= scenario.duration:
         until_s, converge_s, duration_s = (
@@ -54,13 +54,15 @@ def check_is_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
         machines = places(scenario.cluster, {}).machines
         for name in check.liveness.core:
             if name not in machines:
-                yield partial_scenario.problem(("check", "liveness", "core"), _unknown("machine", name, tuple(machines)))
+                yield partial_scenario.problem(
+                    ("check", "liveness", "core"), _describe_unknown("machine", name, tuple(machines))
+                )
         safety = ids_and_names(safety_invariants(scenario.subsystems))
         named = ids if check.invariants is None else check.invariants
         if check.liveness.after >= scenario.duration and any(id_ not in safety for id_ in named):
             text = "the run is over before the core is healed, so no recovery is checked: make it less than duration"
             yield partial_scenario.problem(("check", "liveness", "after"), text)
-    custom = tolerated_members(scenario, partial_scenario.policies)
+    custom = count_tolerated_members(scenario, partial_scenario.policies)
     budget = check.budget.within(custom.values(), log_sizes(scenario).values())
     for role, tolerated in custom.items():
         if (down := budget.servers_down or 0) + budget.disks_lost > tolerated:
@@ -120,7 +122,7 @@ def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
     )
 
 
-def _unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
+def _describe_unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
     near = get_close_matches(found, names, n=1)
     hint = f", did you mean {near[0]}?" if near else ""
     if what == "profile" and (new := new_name(found, names)):

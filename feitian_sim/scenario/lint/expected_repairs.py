@@ -48,13 +48,13 @@ def foreseen_repairs(scenario: Scenario) -> list[Repairs]:
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     found: list[Repairs] = []
     for number, fault in enumerate(scenario.faults):
-        lost = replicas * _lost_share(fault, scenario, where, sim.stream("estimate", str(number)))
+        lost = replicas * _estimate_lost_share(fault, scenario, where, sim.stream("estimate", str(number)))
         if lost > 0:
-            found.append(Repairs(*_span(fault, scenario, lost, chunk_bytes)))
+            found.append(Repairs(*_estimate_repair_span(fault, scenario, lost, chunk_bytes)))
     return found
 
 
-def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[float, float, float]:
+def _estimate_repair_span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[float, float, float]:
     """Return the start and end time of a fault's repairs, and the number completed before the run ends."""
     duration_s = scenario.duration / SECOND
     if fault.at is None:
@@ -69,7 +69,7 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
     return start_s, start_s + repaired / per_s, repaired
 
 
-def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
+def _estimate_lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
     """Return the fraction of all replicas that a fault forces to be re-copied, summed over its occurrences."""
     duration = getattr(fault, "duration", None)
     if not fault.traits.loses_replicas or (
@@ -85,7 +85,7 @@ def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> flo
     if fault.trigger == "trace":
         # Each row hits one target. How many there are is not known without reading it.
         return _ROWS * share / max(1, len(names))
-    return share * injections(fault, scenario.duration / SECOND)
+    return share * estimate_injections(fault, scenario.duration / SECOND)
 
 
 def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float:
@@ -100,7 +100,7 @@ def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float
     return sum(servers[name].capacity_bytes for name in names if name in servers)
 
 
-def injections(fault: Any, duration_s: float) -> float:
+def estimate_injections(fault: Any, duration_s: float) -> float:
     """Return how often a recurring fault is expected to hit one target in ``duration_s``."""
     if fault.when is not None:
         return float(fault.when.times or 1)

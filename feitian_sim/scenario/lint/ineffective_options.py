@@ -36,7 +36,7 @@ from feitian_sim.workloads.paced_config import PacedLoad, ShapedLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
 
 
-def _operations(load: object) -> set[str] | None:
+def _list_operations(load: object) -> set[str] | None:
     """Return a workload's Pangu operations (read, write, log-append, block-read, block-write), if known."""
     weights: dict[str, float]
     match load:
@@ -66,12 +66,12 @@ def _never_does(scenario: Scenario, *operations: str) -> bool:
     subsystems = {subsystem.name for subsystem in scenario.subsystems if not subsystem.automatic}
     if scenario.is_batched or (subsystems & configured.keys()) - {"nuwa", "pangu"}:
         return False
-    return all(found is not None and found.isdisjoint(operations) for found in map(_operations, scenario.load))
+    return all(found is not None and found.isdisjoint(operations) for found in map(_list_operations, scenario.load))
 
 
 def _writes_without_primary(_: PanguConfig, scenario: Scenario) -> bool:
     direct = {"log-append", "block-write"}
-    return scenario.ecs is not None or any(direct & (_operations(load) or set()) for load in scenario.load)
+    return scenario.ecs is not None or any(direct & (_list_operations(load) or set()) for load in scenario.load)
 
 
 def _scrub_is_costly(pangu: PanguConfig, scenario: Scenario) -> bool:

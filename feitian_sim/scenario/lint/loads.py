@@ -24,12 +24,12 @@ def load_names(loads: Sequence[Any]) -> list[str]:
     """Return each load's name. An unnamed load is named after its kind, with a number if the kind repeats."""
     names: list[str] = []
     for load in loads:
-        kind = _kind(load)
+        kind = _get_kind(load)
         given = getattr(load, "name", None)
         if given:
             names.append(str(given))
             continue
-        number = 1 + sum(1 for earlier in loads[: len(names)] if _unnamed(earlier) == kind)
+        number = 1 + sum(1 for earlier in loads[: len(names)] if _get_default_name(earlier) == kind)
         names.append(kind if number == 1 else f"{kind}-{number}")
     return names
 
@@ -60,7 +60,7 @@ def check_load(
     return problems
 
 
-def missing_files(load: Load, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
+def describe_missing_files(load: Load, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
     """Return a message for each missing data file of a workload, describing the file if possible."""
     problems = []
     day = load.day if isinstance(load, ShapedLoad) else None
@@ -73,18 +73,18 @@ def missing_files(load: Load, base_dir: Path | None, data_dirs: Sequence[Path]) 
     return problems
 
 
-def _unnamed(load: Any) -> str | None:
-    return None if getattr(load, "name", None) else _kind(load)
+def _get_default_name(load: Any) -> str | None:
+    return None if getattr(load, "name", None) else _get_kind(load)
 
 
-def _kind(load: Any) -> str:
+def _get_kind(load: Any) -> str:
     return short_kind(str(getattr(load, "kind", type(load).__name__)))
 
 
 def _directory_problems(load: Load, systems: Collection[str]) -> list[str]:
     """Reject a name that would put the files of a load among those of the platform."""
     name = load.name
-    if not load.keeps_files_in or name is None or name == _kind(load):
+    if not load.keeps_files_in or name is None or name == _get_kind(load):
         return []
     is_shared = any(name in _SHARED_DIRECTORIES[system] for system in load.keeps_files_in)
     # A part of a system may have a directory of its own, such as /shennong.monitor/.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import machine_of, places
-from feitian_sim.faults.targets import unknown
+from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.scenario.partial_scenario import PartialScenario
@@ -46,7 +46,7 @@ def members_can_change(partial_scenario: PartialScenario) -> Iterator[Problem]:
             yield partial_scenario.problem((*path, "machine"), text)
             return
         if order.joining and order.joining not in free:
-            text = unknown("machine with a disk that never had a server", order.joining, free)
+            text = describe_unknown("machine with a disk that never had a server", order.joining, free)
             yield partial_scenario.problem((*path, "by" if order.leaving else "machine"), text)
             return
         members = [name for name in (*members, order.joining) if name and name != order.leaving]

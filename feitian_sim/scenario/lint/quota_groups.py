@@ -32,7 +32,7 @@ def groups_admit(partial_scenario: PartialScenario) -> Iterator[Problem]:
     if fuxi is None or not has_valid_fuxi(partial_scenario):
         return
     groups = {group.name: group for group in fuxi.schedule.groups or (QuotaGroupConfig(name=DEFAULT),)}
-    for where, application, _ in _applications(partial_scenario):
+    for where, application, _ in _list_applications(partial_scenario):
         name = _group_of(application, groups)
         if not name:
             message = f"no quota group admits user {application.user!r}: see fuxi.schedule.groups"
@@ -52,7 +52,7 @@ def groups_have_room(partial_scenario: PartialScenario) -> Iterator[Problem]:
         return
     groups = {group.name: group for group in fuxi.schedule.groups}
     total = total_resources(offers(fuxi, cluster))
-    for where, application, workers in _applications(partial_scenario):
+    for where, application, workers in _list_applications(partial_scenario):
         name = _group_of(application, groups)
         maximum = tuple(apply_share(amount, groups[name].maximum) for amount in total)
         if not all(fits(vector, maximum) for vector in (fuxi.master_unit, *workers)):
@@ -78,10 +78,10 @@ class _Submitter(NamedTuple):
     group: str = ""
 
 
-def _applications(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+def _list_applications(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
     """Yield (key path, submitter, worker resources) for each Fuxi application of workloads and services."""
     for path, load in partial_scenario.items("load"):
-        yield from _requesting(partial_scenario, path, load)
+        yield from _list_load_applications(partial_scenario, path, load)
     fuxi, odps = fuxi_in_cluster(partial_scenario), partial_scenario.scenario.odps
     assert fuxi is not None, "applications are checked where there is Fuxi"
     dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
@@ -97,7 +97,7 @@ def _applications(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, 
                 yield ("odps", "projects", name, "group"), _Submitter(service, project.group or ""), workers
 
 
-def _requesting(
+def _list_load_applications(
     partial_scenario: PartialScenario, path: KeyPath, load: Any
 ) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
     """Yield (key path, submitter, worker resources) for each Fuxi application of one workload."""

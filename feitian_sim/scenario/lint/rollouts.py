@@ -14,7 +14,7 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, dotted, suggestion
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned
+from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, plan_rollouts
 from feitian_sim.scenario.source.validation_errors import problems_of
 from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 from feitian_sim.shennong.places import selects
@@ -77,14 +77,14 @@ def strategy_names_roles(partial_scenario: PartialScenario) -> Iterator[Problem]
 
 def rollouts_are_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Report the commands that Dayu would reject."""
-    plans = _plans(partial_scenario)
+    plans = _plan_if_configured(partial_scenario)
     for order, rejected in plans.rejected if plans is not None else ():
         yield partial_scenario.problem(_place(partial_scenario, order, rejected), str(rejected))
 
 
 def rollouts_have_ended(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warning: an upgrade is requested while the previous one probably still runs, or too late to finish."""
-    plans = _plans(partial_scenario)
+    plans = _plan_if_configured(partial_scenario)
     if plans is None:
         return
     for order, last in plans.too_soon:
@@ -105,7 +105,11 @@ def rollouts_have_ended(partial_scenario: PartialScenario) -> Iterator[Problem]:
 
 def gates_can_see_defects(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if no Shennong alarm rule can detect a release's defect before the rollout proceeds."""
-    plans, config, shennong = _plans(partial_scenario), partial_scenario.scenario.dayu, partial_scenario.scenario.shennong
+    plans, config, shennong = (
+        _plan_if_configured(partial_scenario),
+        partial_scenario.scenario.dayu,
+        partial_scenario.scenario.shennong,
+    )
     if plans is None or config is None:
         return
     rules = [rule for rule in shennong.rules if rule.rule_set in (None, shennong.rule_set)] if shennong else []
@@ -160,10 +164,10 @@ def _can_see(rule: RuleOptions, metrics: Collection[str], batches: Sequence[Batc
     return any(metric in metrics for metric in rule.metrics) and any(selects(rule.where, name) for name in subjects)
 
 
-def _plans(partial_scenario: PartialScenario) -> RolloutPlans | None:
+def _plan_if_configured(partial_scenario: PartialScenario) -> RolloutPlans | None:
     config = partial_scenario.scenario.dayu
     return (
-        planned(partial_scenario.scenario, config, partial_scenario.policies)
+        plan_rollouts(partial_scenario.scenario, config, partial_scenario.policies)
         if config is not None and _sections_are_valid(partial_scenario)
         else None
     )

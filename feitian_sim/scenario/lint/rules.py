@@ -31,7 +31,7 @@ from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.lint.batched_limits import list_simulated, simulates_role
 from feitian_sim.scenario.lint.check_section import check_is_possible
 from feitian_sim.scenario.lint.ineffective_options import options_have_an_effect
-from feitian_sim.scenario.lint.loads import check_load, list_workload_names, missing_files
+from feitian_sim.scenario.lint.loads import check_load, describe_missing_files, list_workload_names
 from feitian_sim.scenario.lint.locations import clients_have_machines, first_leaders_have_machines
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.model_support import models_run_everything
@@ -51,7 +51,7 @@ from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_items import instantiate_for_lint, requests_are_generators, spares_exist
-from feitian_sim.scenario.plugins.quorums import quorums_intersect, tolerated_members
+from feitian_sim.scenario.plugins.quorums import count_tolerated_members, quorums_intersect
 from feitian_sim.scenario.plugins.servers import list_plugin_messages, may_start_servers, names_plugin_role
 from feitian_sim.scenario.policy_choice import policies_are_known
 from feitian_sim.scenario.renamed import new_operation
@@ -136,7 +136,7 @@ def sampled_machines_exist(partial_scenario: PartialScenario) -> Iterator[Proble
 def cluster_is_not_absurd(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that the numbers of machines, disks, cores, bytes, chunks, samples and clients can be simulated."""
     reported: set[str | int] = set()
-    for path, found, maximum in _amounts(partial_scenario):
+    for path, found, maximum in _list_amounts(partial_scenario):
         # Report one problem per section: too many racks also mean too many machines and disks.
         if found > maximum and path[0] not in reported:
             reported.add(path[0])
@@ -144,7 +144,7 @@ def cluster_is_not_absurd(partial_scenario: PartialScenario) -> Iterator[Problem
             yield partial_scenario.problem(path, f"{found} {what} more than the {maximum} that can be simulated")
 
 
-def _amounts(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, int, int]]:
+def _list_amounts(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, int, int]]:
     scenario = partial_scenario.scenario
     cluster, pangu = scenario.cluster, scenario.pangu
     if partial_scenario.is_valid(("cluster",)):
@@ -184,7 +184,7 @@ def loads_make_sense(partial_scenario: PartialScenario) -> Iterator[Problem]:
         return
     scenario = partial_scenario.scenario
     for position, (path, load) in enumerate(partial_scenario.items("load")):
-        if renamed := list(_renamed_operations(partial_scenario, path, load)):
+        if renamed := list(_find_renamed_operations(partial_scenario, path, load)):
             yield from renamed
             continue
         for message in check_load(
@@ -198,7 +198,7 @@ def loads_make_sense(partial_scenario: PartialScenario) -> Iterator[Problem]:
             yield partial_scenario.problem((*path, about) if about else path, message)
 
 
-def _renamed_operations(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[Problem]:
+def _find_renamed_operations(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[Problem]:
     for index, step in enumerate(load.script or () if isinstance(load, HistoryLoad) else ()):
         if new := new_operation(load.kind, step.op):
             message = f"there is no operation {step.op!r}; it was renamed to {new!r}"
@@ -345,7 +345,7 @@ def _servers_needed(partial_scenario: PartialScenario) -> dict[str, int]:
     scenario = partial_scenario.scenario
     quorums = {role for system in scenario.subsystems for role in system.quorums}
     needed = {role: len(hosts) // 2 + 1 if role in quorums else 1 for role, hosts in roles(scenario).items()}
-    for role, tolerated in tolerated_members(scenario, partial_scenario.policies).items():
+    for role, tolerated in count_tolerated_members(scenario, partial_scenario.policies).items():
         needed[role] = len(roles(scenario)[role]) - tolerated
     if scenario.dayu is not None or (scenario.nuwa is not None and scenario.nuwa.changes_members):
         needed.pop(NUWA_ROLE, None)
@@ -404,7 +404,8 @@ def expectations_are_measurable(partial_scenario: PartialScenario) -> Iterator[P
             continue
         if not line.is_of_design:
             yield from (
-                partial_scenario.problem(path, message) for message in _unmeasurable(partial_scenario, line.metric)
+                partial_scenario.problem(path, message)
+                for message in _explain_unmeasurable(partial_scenario, line.metric)
             )
         elif partial_scenario.scenario.pangu is None and partial_scenario.is_valid(("pangu",)):
             yield partial_scenario.problem(
@@ -420,10 +421,12 @@ def shown_metrics_are_measurable(partial_scenario: PartialScenario) -> Iterator[
         except ValueError:
             continue
         if not name.startswith(design_rows.PREFIX):
-            yield from (partial_scenario.problem(path, message) for message in _unmeasurable(partial_scenario, name))
+            yield from (
+                partial_scenario.problem(path, message) for message in _explain_unmeasurable(partial_scenario, name)
+            )
 
 
-def _unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]:
+def _explain_unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]:
     """Yield the reasons why this scenario can never produce a value for the metric ``name``."""
     scenario = partial_scenario.scenario
     metric = library(scenario.subsystems).split(name)[0]
@@ -431,7 +434,7 @@ def _unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]
     for absent in scenario.subsystems if library(scenario.measured).find(without_kind(metric.id)) is None else ():
         if absent not in scenario.measured and any(metric.id == declared.id for declared in absent.metrics):
             yield f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
-    if missing := _missing(partial_scenario, metric):
+    if missing := _list_missing_keys(partial_scenario, metric):
         message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
         yield f"{message}; `feitian explain {missing[0]}` says what to write"
     if RACK_UNKNOWN in metric.unknown_with and scenario.cluster.unknown_racks:
@@ -471,7 +474,7 @@ def _kind_problem(partial_scenario: PartialScenario, metric: str) -> str:
     return f"there is no kind of {kinds.what} {kind!r} ({named})"
 
 
-def _missing(partial_scenario: PartialScenario, metric: Metric) -> list[str]:
+def _list_missing_keys(partial_scenario: PartialScenario, metric: Metric) -> list[str]:
     """Return the keys that the metric needs but that are unset in a configured subsystem, and in the sweep."""
     configs = partial_scenario.scenario.configured()
     found = []
@@ -571,7 +574,7 @@ def files_are_there(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if a trace file is missing. It may still exist on the machine that runs the scenario."""
     base_dir, data_dirs = partial_scenario.base_dir, partial_scenario.data_dirs
     for path, load in partial_scenario.items("load"):
-        for message in missing_files(load, base_dir, data_dirs):
+        for message in describe_missing_files(load, base_dir, data_dirs):
             yield partial_scenario.problem((*path, "file") if hasattr(load, "file") else path, message)
     for path, fault in partial_scenario.items("faults"):
         trace = getattr(fault, "trace", None)
@@ -646,16 +649,16 @@ WARNINGS: tuple[Check, ...] = (
 
 def errors_of(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """The errors that the general rules and those of the subsystems find."""
-    return _errors(partial_scenario, CHECKS)
+    return _find_errors(partial_scenario, CHECKS)
 
 
 def errors_of_settings(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """As :func:`errors_of`, without two costly rules that no combination of individually valid settings violates."""
     checks = [check for check in CHECKS if check not in (check_is_possible, times_are_long_enough)]
-    return _errors(partial_scenario, checks)
+    return _find_errors(partial_scenario, checks)
 
 
-def _errors(partial_scenario: PartialScenario, checks: Sequence[Check]) -> Iterator[Problem]:
+def _find_errors(partial_scenario: PartialScenario, checks: Sequence[Check]) -> Iterator[Problem]:
     # Other rules enumerate machines and chunks, so they run only if these fit into memory.
     too_large = list(cluster_is_not_absurd(partial_scenario))
     yield from too_large or _apply(

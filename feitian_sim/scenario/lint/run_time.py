@@ -13,7 +13,7 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.subsystem import resolved
-from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
+from feitian_sim.scenario.lint.batched_limits import describe_omissions, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
@@ -81,7 +81,7 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
     # The commands that a controller needs are known only when it runs.
     if any(getattr(fault, "when", None) for fault in scenario.faults) or any(map(is_controller, scenario.load)):
         return []
-    if "pangu" in sections and left_out(scenario.model_copy(update=faster)):
+    if "pangu" in sections and describe_omissions(scenario.model_copy(update=faster)):
         return []
     if "fuxi" in sections and any(resolved("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
         return []

@@ -1,6 +1,6 @@
 """Checks of sizes against hard limits: of a message, a chunk, a log record, a file of Nuwa.
 
-:func:`_limits` lists each size of a scenario with its limit. A size that always exceeds its limit is an error; a
+:func:`_list_limits` lists each size of a scenario with its limit. A size that always exceeds its limit is an error; a
 distribution that sometimes does is a warning. Replies are not limited by ``kuafu.max_message_size``, so pages and reads
 are not listed. Pangu splits writes of files and of blocks itself.
 """
@@ -35,12 +35,12 @@ _SHORTENED_SHARE = 0.05
 
 def sizes_are_within_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Report sizes that always exceed a limit. If a key has several limits, the lowest is reported."""
-    return size_errors(partial_scenario, _limits(partial_scenario))
+    return size_errors(partial_scenario, _list_limits(partial_scenario))
 
 
 def drawn_sizes_are_within_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if some sizes from a random distribution or a data file may exceed their limit."""
-    return size_warnings(partial_scenario, _limits(partial_scenario))
+    return size_warnings(partial_scenario, _list_limits(partial_scenario))
 
 
 def requests_fit_their_files(partial_scenario: PartialScenario) -> Iterator[Problem]:
@@ -66,18 +66,18 @@ def requests_fit_their_files(partial_scenario: PartialScenario) -> Iterator[Prob
         for key, size in sizes.items():
             if size is None or files is None:
                 continue
-            share = float(np.mean(_percentiles(size)[:, None] > _percentiles(files)))
+            share = float(np.mean(_compute_percentiles(size)[:, None] > _compute_percentiles(files)))
             # A write_size is only an upper bound, so small files among larger ones are expected.
             if share >= (1.0 if isinstance(load, WriteLoad) else _SHORTENED_SHARE):
                 message = f"{share:.0%} of these requests are longer than their file and are shortened to its size"
                 yield partial_scenario.problem((*path, *key), f"{message}: lower {key[-1]}, or raise {owner}")
 
 
-def _percentiles(size: int | Distribution) -> Floats:
+def _compute_percentiles(size: int | Distribution) -> Floats:
     return size.quantiles((np.arange(100) + 0.5) / 100) if isinstance(size, Distribution) else np.array([float(size)])
 
 
-def _limits(partial_scenario: PartialScenario) -> Iterator[SizeLimit]:
+def _list_limits(partial_scenario: PartialScenario) -> Iterator[SizeLimit]:
     if not has_size_limits(partial_scenario, "nuwa"):
         return
     yield message_limit(

@@ -56,13 +56,18 @@ from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
+from feitian_sim.scenario.lint.batched_limits import (
+    check_memory,
+    describe_omissions,
+    list_simulated,
+    select_simulated_loads,
+)
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.layouts import place_dataset, release_layout
 from feitian_sim.scenario.platform.warmup import find_busy_start_ns, warmup_ends_ns
 from feitian_sim.scenario.plugins.components import create_replacements
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.plugins.snapshot import PluginSnapshot
 from feitian_sim.scenario.roles import MASTER_ROLE, list_absent, list_spares, roles
 
@@ -122,7 +127,7 @@ class BatchedRuns:
     tables that will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be
     placed or does not fit in memory.
 
-    With ``datacenter``, the layout is for its run (:meth:`observed`): it is surveyed, and follows ``pangu.share_layout``.
+    With ``datacenter``, the layout is for its run (:meth:`start_observed`): it is surveyed, and follows ``pangu.share_layout``.
     ``is_assessed``: whether it is for ``feitian durability``, whose default table is smaller.
     """
 
@@ -155,8 +160,8 @@ class BatchedRuns:
         self._config = config = scenario.pangu
         self._roles = roles(scenario)
         #: The parts of the scenario that have no effect in this model, in sentences.
-        self.left_out = left_out(scenario, is_alone=not is_observed)
-        self._loads = simulated_loads(scenario)
+        self.left_out = describe_omissions(scenario, is_alone=not is_observed)
+        self._loads = select_simulated_loads(scenario)
         #: The clients of the observed run, if it has loads.
         self.requests: Requests | None = None
         self._disk_latencies: DiskLatencies | None = None
@@ -167,14 +172,14 @@ class BatchedRuns:
         #: For the targets of faults: what returns the machine of the observed run's leading master, by its role.
         self.leaders: dict[str, Callable[[], str]] = {}
         sim = Simulation(scenario.seed, run) if datacenter is None else datacenter.sim
-        with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
+        with no_collection(), report_user_errors(tuple(part.own for part in loaded.policies)):
             #: The hardware on which the dataset was placed.
             self.datacenter = datacenter or DataCenter(sim, scenario.cluster)
             self.planned = operations.prepare(
                 sim, self.datacenter, scenario.operations, self._roles, list_spares(scenario)
             )
-            self.rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
-            chosen = self._own("pangu.placement") or placement_from(config.placement)
+            self.rebalancer: Rebalancer = self._create_plugin("pangu.rebalance") or rebalancer_from(config.rebalance)
+            chosen = self._create_plugin("pangu.placement") or placement_from(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
             servers.joins_later[:] = [not machine.up for machine in self.datacenter.machines]
             policy = self.rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
@@ -189,10 +194,10 @@ class BatchedRuns:
         # The layout holds objects of the users' classes, so each run on it starts from their present state.
         self._plugin_state = PluginSnapshot(part.own.made for part in loaded.policies)
 
-    def _own(self, key: str) -> Any:
+    def _create_plugin(self, key: str) -> Any:
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
-    def observed(self) -> BatchedCell:
+    def start_observed(self) -> BatchedCell:
         """Start the batched Pangu model on the original layout, not a copy, with all facts and samples, and no faults."""
         sim = self.datacenter.sim
         scenario = self._loaded.scenario
@@ -203,7 +208,7 @@ class BatchedRuns:
             sim.emit(Weighted(self.layout.weight))
         for surveyed_fact in self._survey:
             sim.emit(surveyed_fact)
-        cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
+        cell = self._create_cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         cell.enable_splitting(self.layout)
         self._observed = cell
         self.leaders[MASTER_ROLE] = lambda: cell.leader.name
@@ -244,7 +249,7 @@ class BatchedRuns:
         return cell
 
     def list_warnings(self) -> Iterator[Diagnostic]:
-        """At the end of the :meth:`observed` run, yield what it has met that this model does not represent."""
+        """At the end of the :meth:`start_observed` run, yield what it has met that this model does not represent."""
         cell = self._observed
         yield from self.requests.warnings if self.requests else ()
         yield from self._disk_latencies.list_warnings() if self._disk_latencies else ()
@@ -294,7 +299,7 @@ class BatchedRuns:
             )
 
     def find_shortfalls(self, tables: Tables) -> Iterator[Shortfall]:
-        """Check the :meth:`observed` run at its end, and yield where its rows or its requests do not support a metric."""
+        """Check the :meth:`start_observed` run at its end, and yield where its rows or its requests do not support a metric."""
         shortfalls = list(self._capacity_check.find_shortfalls(has_weighted_rows=self.layout.weight > 1))
         shortfalls += find_row_shortfalls(self._lanes)
         shortfalls += find_fill_shortfalls(self.layout)
@@ -334,7 +339,7 @@ class BatchedRuns:
             facts = facts_folder and FactTables(sim.facts, only=("faults.", "pangu."))
             sim.plugins.replacements = create_replacements(self._loaded.scenario, self._loaded.policies)
             with sim.activate():
-                outcome = self._simulated(sim, faults, duration_ns, keep_repairs, keep_table, table, has_operations)
+                outcome = self._simulate(sim, faults, duration_ns, keep_repairs, keep_table, table, has_operations)
             if facts and facts_folder:
                 facts.write_parquet(facts_folder)
             del sim, facts
@@ -342,7 +347,7 @@ class BatchedRuns:
             gc.collect(0)
         return outcome
 
-    def _simulated(
+    def _simulate(
         self,
         sim: Simulation,
         faults: Sequence[Fault] | None,
@@ -363,14 +368,14 @@ class BatchedRuns:
             lost_so_far.append(cell.table.counts.lost_groups)
 
         sim.facts.subscribe(DataLost, note_loss)
-        with blaming(tuple(part.own for part in self._loaded.policies)):
+        with report_user_errors(tuple(part.own for part in self._loaded.policies)):
             lasting = {name: load for name, load in self._loads.items() if load.stop is None and load.limit is None}
             datacenter, cell = self._start_alone(sim, table, lasting, logs.append if keep_repairs else None)
             self._inject(datacenter, cell, scenario.faults if faults is None else faults, duration_ns)
             if has_operations:
                 operations.schedule(sim, datacenter, cell, self.planned)
             sim.run_until(duration_ns)
-        outcome = _outcome(cell, losses, LogRow.join(logs) if keep_repairs else None)
+        outcome = _create_outcome(cell, losses, LogRow.join(logs) if keep_repairs else None)
         disks = cell.table.arrays.disks[: len(self.layout.table if table is None else table)] if keep_table else None
         cell.dissolve()
         return replace(outcome, disks=disks, lost_groups=tuple(np.diff(lost_so_far).tolist()))
@@ -386,7 +391,7 @@ class BatchedRuns:
         with no_collection():
             sim = Simulation(scenario.seed, self.datacenter.sim.run_number)
             sim.plugins.replacements = create_replacements(scenario, self._loaded.policies)
-            with sim.activate(), blaming(tuple(part.own for part in self._loaded.policies)):
+            with sim.activate(), report_user_errors(tuple(part.own for part in self._loaded.policies)):
                 watch = LossWatch(sim)
                 datacenter, cell = self._start_alone(sim, table, self._loads, on_log=None, follows_servers=True)
                 cell.enable_splitting(self.layout)
@@ -418,7 +423,7 @@ class BatchedRuns:
         with no_collection():
             sim = Simulation(scenario.seed, self.datacenter.sim.run_number)
             sim.plugins.replacements = create_replacements(scenario, loaded.policies)
-            with sim.activate(), blaming(tuple(part.own for part in loaded.policies)):
+            with sim.activate(), report_user_errors(tuple(part.own for part in loaded.policies)):
                 watch = LossWatch(sim)
                 datacenter, cell = self._start_alone(sim, table, {}, on_log=None)
                 cell.enable_splitting(self.layout)
@@ -462,7 +467,7 @@ class BatchedRuns:
         datacenter = DataCenter(sim, self._loaded.scenario.cluster)
         for name in self.planned.absent:
             datacenter.machine(name).switch_off("not added yet")
-        cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
+        cell = self._create_cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
             mean_load = MeanLoad(datacenter, cell, self._config)
             all_demands = zip(demands(loads, self._config, datacenter), loads.values(), strict=True)
@@ -490,7 +495,7 @@ class BatchedRuns:
             index_loops.deal(table.arrays, at, block, block[:0], own, ends, room_bytes, dealt)
         return table
 
-    def _cell(
+    def _create_cell(
         self, datacenter: DataCenter, table: GroupTable, on_log: Callable[[Rows[LogRow]], object] | None, *, merges: bool
     ) -> BatchedCell:
         masters = [datacenter.machine(name) for name in self._roles[MASTER_ROLE]]
@@ -535,7 +540,7 @@ def _check_duration(duration_ns: int) -> None:
         )
 
 
-def _outcome(cell: BatchedCell, losses: list[tuple[int, int, int]], log: Rows[LogRow] | None) -> Outcome:
+def _create_outcome(cell: BatchedCell, losses: list[tuple[int, int, int]], log: Rows[LogRow] | None) -> Outcome:
     lane = cell.scheduler.lanes[REPAIR]
     repairs = None
     if log is not None:

@@ -94,10 +94,10 @@ class Inspections:
             find_leader = context.leaders.get(role)
             status = RoleStatus(
                 role=role,
-                placed=_machines(daemons),
-                installed=_machines(process for process in daemons if process.release is not None),
-                running=_machines(running),
-                serving=_machines(_serving(running)),
+                placed=_format_machines(daemons),
+                installed=_format_machines(process for process in daemons if process.release is not None),
+                running=_format_machines(running),
+                serving=_format_machines(_select_serving(running)),
                 is_elected=find_leader is not None,
                 leader=(find_leader() or "") if find_leader is not None else "",
                 is_quorum=role in context.quorums,
@@ -120,9 +120,9 @@ class Inspections:
                     emit(NameKnown(agent.machine.name, service, " ".join(addresses)))
 
 
-def _serving(daemons: Sequence[Daemon]) -> list[Daemon]:
+def _select_serving(daemons: Sequence[Daemon]) -> list[Daemon]:
     return [daemon for daemon in daemons if daemon.serves()]
 
 
-def _machines(daemons: Iterable[Daemon]) -> str:
+def _format_machines(daemons: Iterable[Daemon]) -> str:
     return " ".join([daemon.machine.name for daemon in daemons])

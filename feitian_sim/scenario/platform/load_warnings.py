@@ -52,8 +52,8 @@ def load_warnings(
     for load, name in zip(loads, load_names(loads), strict=True):
         start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
         if getattr(load, "kind", "") not in disruptive and not is_controller(load) and start_s < tables.duration_s:
-            errors = _errors(load, name, kinds, tables)
-            if errors is not None and (reason := _reason(load, name, errors, tables)):
+            errors = _count_errors(load, name, kinds, tables)
+            if errors is not None and (reason := _explain_no_success(load, name, errors, tables)):
                 yield create_warning(
                     "load-completed-nothing", f"workload {name} completed nothing: {reason}", subject=name
                 )
@@ -109,7 +109,7 @@ def _warn_of_missed_curve(load: Any, name: str, tables: Tables) -> Iterator[Diag
         )
 
 
-def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Counter[str] | None:
+def _count_errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Counter[str] | None:
     """Count the errors of a workload's ended requests, or None if any request succeeded."""
     errors: Counter[str] = Counter()
     # To a recorded history, an error such as "no such file" is a result; its invariants decide whether it is right.
@@ -142,7 +142,7 @@ def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool
     return kind in SETUP_OPS and all(op in SETUP_OPS[kind] for op in peek(columns, "op")[chosen])
 
 
-def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
+def _explain_no_success(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
     """Explain why a load had no successful request, or return "" if there is no sign of a problem."""
     if service := tables.lookup("workloads.not_started", "load", "service").get(name):
         return f"it never started, because {service} did not become ready before the run ended"
@@ -161,23 +161,23 @@ def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
             return ""
     if errors:
         still_open = f", and {open_count:,} had not ended" if open_count else ""
-        return f"{_requests(errors.total())} failed{still_open}{_commonest(errors)}"
+        return f"{_format_request_count(errors.total())} failed{still_open}{_describe_commonest_error(errors)}"
     if open_count:
         if measure_progress_bytes_per_s(tables, name) is not None:
             return ""
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
     if request_count(dropped := rows(dropped_arrivals(tables), load=name)):
-        return f"its arrivals were dropped{_commonest(_tally(dropped['reason'], weights(dropped)))}"
+        return f"its arrivals were dropped{_describe_commonest_error(_tally(dropped['reason'], weights(dropped)))}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None
     return "its clients issued no request before the run ended" if is_closed else ""
 
 
-def _requests(count: int) -> str:
+def _format_request_count(count: int) -> str:
     return "1 request" if count == 1 else f"{count:,} requests"
 
 
-def _commonest(errors: Counter[str]) -> str:
+def _describe_commonest_error(errors: Counter[str]) -> str:
     """Describe the commonest error. Messages that differ only in numbers are grouped; numeric codes are not."""
     counts: Counter[str] = Counter()
     examples: dict[str, str] = {}

@@ -34,7 +34,7 @@ def set_up(
     """
     context = LoadContext(cells, base_dir, data_dirs, duration_ns, unsupported or {})
     named = [(name, load) for name, load in zip(load_names(loads), loads, strict=True) if only is None or name in only]
-    running = [_running(load, name, kinds) for name, load in named]
+    running = [_create_running_load(load, name, kinds) for name, load in named]
     for load, (_, config) in zip(running, named, strict=True):
         load.setup(context.place_clients(getattr(config, "clients_on", None)))
     return running
@@ -52,7 +52,7 @@ def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[Diagnostic]:
             )
 
 
-def _running(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:
+def _create_running_load(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:
     if isinstance(load, CustomLoad):
         # Imported only where it is used: it needs Shennong's messages.
         from feitian_sim.operations.controller import Controller, RunningController

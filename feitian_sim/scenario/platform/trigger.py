@@ -32,7 +32,7 @@ def trigger_facts(loads: Sequence[Any], tables: Tables) -> list[Trigger]:
     named = {name: load for name, load in zip(load_names(loads), loads, strict=True) if not is_controller(load)}
     loads = list(named.values())
     for load in loads:
-        for from_ns, until_ns in _surges(load):
+        for from_ns, until_ns in _list_surges(load):
             times_ns += (from_ns, until_ns) if 0 < from_ns < duration_ns else ()
         stop_ns = getattr(load, "stop", None)
         # A short extra load: it starts while another runs, and stops before it.
@@ -47,7 +47,7 @@ def trigger_facts(loads: Sequence[Any], tables: Tables) -> list[Trigger]:
     ]
 
 
-def _surges(load: object) -> Iterator[tuple[int, int]]:
+def _list_surges(load: object) -> Iterator[tuple[int, int]]:
     """Yield the start and end of each crowd, and of each stage that raises the rate if a later one lowers it."""
     if not isinstance(load, ShapedLoad):
         return

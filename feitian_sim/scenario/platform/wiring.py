@@ -25,7 +25,7 @@ from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import triggers
 from feitian_sim.faults import wiring as faults
 from feitian_sim.faults.metrics import ineffective_faults
-from feitian_sim.faults.targets import target_problems, unknown
+from feitian_sim.faults.targets import describe_unknown, target_problems
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.daemon import emit_roles
 from feitian_sim.hardware.machine_use import emit_installed
@@ -96,7 +96,7 @@ from feitian_sim.scenario.plugins.components import DEFAULT, create_replacements
 from feitian_sim.scenario.plugins.custom_items import instantiate
 from feitian_sim.scenario.plugins.custom_load_code import LoadCode
 from feitian_sim.scenario.plugins.custom_parts import with_bound_policies
-from feitian_sim.scenario.plugins.loader import blaming, find_failed_assertion
+from feitian_sim.scenario.plugins.loader import find_failed_assertion, report_user_errors
 from feitian_sim.scenario.plugins.servers import (
     list_plugin_messages,
     list_plugin_roles,
@@ -203,7 +203,7 @@ class RunResult:
         return tuple(drop_withheld(zeros, self.shortfalls))
 
 
-def _simulation(
+def _create_simulation(
     scenario: Scenario, run: int, event_hash: bool, recorder: EventRecorder | None, causes: Causes | None
 ) -> Simulation:
     ties = scenario.check is not None and bool(scenario.check.ties)
@@ -291,7 +291,7 @@ class Platform:
         loaded = loaded.reload_plugins()
         scenario: Scenario = with_bound_policies(loaded.scenario, loaded.policies)
         self._loaded = loaded if scenario is loaded.scenario else replace(loaded, scenario=scenario)
-        self.sim = _simulation(scenario, run, event_hash, recorder, causes)
+        self.sim = _create_simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
         self.checker = checker_of(scenario, self.sim.facts)
         self.facts = FactTables(self.sim.facts, keep_rows=causes is not None) if has_tables else None
@@ -337,7 +337,7 @@ class Platform:
             # After the faults that end at that instant.
             self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
         renewals = Renewals(
-            self.sim, scenario.zhongkui, self._resolver, self._authorities, self.authorizer, scenario.duration
+            self.sim, scenario.zhongkui, self._get_resolver, self._list_authorities, self.authorizer, scenario.duration
         )
         if "nuwa" in configs:
             # Without Nuwa there is no authority, and capabilities cannot be renewed.
@@ -353,7 +353,7 @@ class Platform:
             self.datacenter,
             self.kuafu,
             self.identities,
-            policies=self._own,
+            policies=self._create_plugin,
             programs=LoadCode(loaded.policies, loaded.base_dir),
             added_later=machines_added_later(scenario),
             data_file=lambda name: find_data_file(name, loaded.base_dir, loaded.data_dirs),
@@ -456,7 +456,7 @@ class Platform:
         if self.batched is None:
             options = preload_options(self._loaded.scenario, self.context)
         else:
-            options = {PANGU.name: {"start_batched": self.batched.observed}}
+            options = {PANGU.name: {"start_batched": self.batched.start_observed}}
         operator: operations.Operator | None = None
         for subsystem in building_order(self._loaded.scenario.subsystems):
             if subsystem.name in configs:
@@ -478,13 +478,13 @@ class Platform:
             if abs(self.sim.now - clock.wall_ns) > self.authorizer.skew_ns:
                 clock.step_wall(self.sim.now - clock.wall_ns)
 
-    def _authorities(self) -> list[str]:
+    def _list_authorities(self) -> list[str]:
         return self.context.cell(AuthorityCell).addresses
 
-    def _resolver(self, machine: Machine) -> NameResolver:
+    def _get_resolver(self, machine: Machine) -> NameResolver:
         return self.context.cell(NuwaCell).agent(machine).resolver
 
-    def _own(self, key: str) -> Any:
+    def _create_plugin(self, key: str) -> Any:
         """A new object of the user's own class at ``key``; None where the scenario names none."""
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
@@ -517,7 +517,7 @@ class Platform:
         self.dissolve()
         gc.collect()
         self._arguments = arguments
-        with blaming(tuple(part.own for part in loaded.policies)), no_collection():
+        with report_user_errors(tuple(part.own for part in loaded.policies)), no_collection():
             self._build(loaded, arguments.observers, refinements)
         return self._attempt(keep_violated, prepare)
 
@@ -526,7 +526,7 @@ class Platform:
             prepare()
         violation = None
         try:
-            with blaming(tuple(part.own for part in self._loaded.policies)), less_collection():
+            with report_user_errors(tuple(part.own for part in self._loaded.policies)), less_collection():
                 # Keep the garbage collector from rescanning the platform while it runs.
                 gc.freeze()
                 self.simulate()
@@ -610,7 +610,7 @@ class Platform:
         for part in (*parts, *cells, self.context, sim, self):
             vars(part).clear()
         # In-flight work is closed now, and may trigger events and end operations as it does.
-        vars(sim).update(schedule=_ignored, unfinished=unfinished)
+        vars(sim).update(schedule=_schedule_nothing, unfinished=unfinished)
 
     def _simulate(self) -> None:
         scenario, sim = self._loaded.scenario, self.sim
@@ -682,7 +682,7 @@ class Platform:
             probe()
 
 
-def _ignored(*_: object) -> None:
+def _schedule_nothing(*_: object) -> None:
     """Schedule nothing: the run is over."""
 
 
@@ -736,7 +736,7 @@ def build(
     scenario = loaded.scenario
     check_memory(scenario)
     # The user's placement policy runs already when the dataset is placed.
-    with blaming(tuple(part.own for part in loaded.policies)), no_collection():
+    with report_user_errors(tuple(part.own for part in loaded.policies)), no_collection():
         platform = Platform(loaded, run, event_hash=event_hash, recorder=recorder, causes=causes, subscribe=subscribe)
     if may_start_servers(scenario):
         _check_plugin_targets(loaded, platform)
@@ -749,7 +749,9 @@ def _check_plugin_targets(loaded: Loaded, platform: Platform) -> None:
     served = tuple(map(method_name, platform.context.plugin_messages))
     for index, fault in enumerate(instantiate(loaded.scenario.faults, loaded.policies)):
         problems = target_problems(fault, where) if names_plugin_role(fault) else []
-        problems += [unknown("message", name, served) for name in list_plugin_messages(fault) if name not in served]
+        problems += [
+            describe_unknown("message", name, served) for name in list_plugin_messages(fault) if name not in served
+        ]
         if problems:
             line = loaded.fault_lines[index] if index < len(loaded.fault_lines) else ""
             raise ScenarioError(f"{line or loaded.path}: faults[{index}]: {problems[0]}")

@@ -38,7 +38,7 @@ def _names_class(value: str | dict[str, Any]) -> bool:
     return is_reference(value.get("kind") if isinstance(value, dict) else value)
 
 
-def named_by_components(partial_scenario: PartialScenario) -> Iterator[Named]:
+def find_component_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     """Yield the user's class of each valid entry."""
     kinds = list_components(partial_scenario.scenario.subsystems)
     for name, value in partial_scenario.scenario.components.items():

@@ -24,12 +24,14 @@ _CONTRACTS: dict[str, tuple[type, tuple[str, ...]]] = {
 }
 
 
-def named_by_items(partial_scenario: PartialScenario) -> Iterator[Named]:
+def find_item_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     """Yield the user's class of each load and fault that names one."""
     for section, (base, methods) in _CONTRACTS.items():
         for path, item in partial_scenario.items(section):
             if isinstance(item, LoadReference | FaultReference):
-                yield Named(path, item.kind, _keys(item), f"{base.__module__}.{base.__name__}", methods, (*path, "kind"))
+                yield Named(
+                    path, item.kind, _dump_keys(item), f"{base.__module__}.{base.__name__}", methods, (*path, "kind")
+                )
 
 
 def instantiate(items: Iterable[Any], parts: Sequence[OwnPart]) -> list[Any]:
@@ -39,7 +41,7 @@ def instantiate(items: Iterable[Any], parts: Sequence[OwnPart]) -> list[Any]:
     """
     imported = {part.reference: part for part in parts if part.own.is_imported}
     return [
-        replace(imported[item.kind], options=_keys(item)).create()
+        replace(imported[item.kind], options=_dump_keys(item)).create()
         if isinstance(item, LoadReference | FaultReference) and item.kind in imported
         else item
         for item in items
@@ -76,7 +78,7 @@ def spares_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
                 yield partial_scenario.problem(("load",), message)
 
 
-def _keys(item: LoadReference | FaultReference) -> dict[str, Any]:
+def _dump_keys(item: LoadReference | FaultReference) -> dict[str, Any]:
     # The kind names random streams, which must not depend on the path to the file.
     common = item.model_dump(mode="json", by_alias=True, exclude_none=True)
     return {**common, **(item.model_extra or {}), "kind": short_kind(item.kind)}

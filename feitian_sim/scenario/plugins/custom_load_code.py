@@ -24,7 +24,7 @@ from feitian_sim.scenario.plugins.loader import instance_of, load_class
 from feitian_sim.scenario.plugins.results import guard_results
 
 
-def named_by_loads(partial_scenario: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
+def find_load_classes(partial_scenario: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
     """Yield every user-defined class that a workload names."""
     for path, load in partial_scenario.items("load"):
         kind = kind_of(load, partial_scenario.scenario.known_load_kinds)
@@ -39,12 +39,12 @@ class LoadCode(Mapping[str, Any]):
 
     def __init__(self, parts: Sequence[OwnPart], base_dir: Path) -> None:
         self._base_dir = base_dir
-        self._parts = {_key(part): part for part in parts if part.key.startswith("load[")}
+        self._parts = {_compute_key(part): part for part in parts if part.key.startswith("load[")}
         self._made: dict[str, Any] = {}
 
     def __getitem__(self, key: str) -> Any:
         if key not in self._made:
-            self._made[key] = self._parts[key].create() if key in self._parts else self._beside(key)
+            self._made[key] = self._parts[key].create() if key in self._parts else self._instantiate_from_known_file(key)
         return self._made[key]
 
     def __iter__(self) -> Iterator[str]:
@@ -53,7 +53,7 @@ class LoadCode(Mapping[str, Any]):
     def __len__(self) -> int:
         return len(self._parts)
 
-    def _beside(self, key: str) -> Any:
+    def _instantiate_from_known_file(self, key: str) -> Any:
         """Instantiate a class that only a generated job names, from a file that the scenario already names.
 
         Raises KeyError if the scenario does not name the file, and ScenarioError if the class cannot be loaded.
@@ -71,7 +71,7 @@ class LoadCode(Mapping[str, Any]):
         return instance_of(own, options, position)
 
 
-def _key(part: OwnPart) -> str:
+def _compute_key(part: OwnPart) -> str:
     from feitian_sim.fuxi.job.program import key_of
 
     return key_of({"kind": part.reference, **part.options} if part.options else part.reference)

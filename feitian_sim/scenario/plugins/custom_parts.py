@@ -17,7 +17,7 @@ from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted, in_order
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
-from feitian_sim.scenario.plugins.loader import OwnClass, blaming, instance_of, is_reference, load_class
+from feitian_sim.scenario.plugins.loader import OwnClass, instance_of, is_reference, load_class, report_user_errors
 from feitian_sim.scenario.plugins.results import guard_results
 
 #: The sections whose values are set over the scenario to make its variants.
@@ -48,7 +48,7 @@ class OwnPart:
         return instance_of(self.own, dict(self.options), self.position)
 
 
-def named_by_parts(partial_scenario: PartialScenario) -> Iterator[Named]:
+def find_policy_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     """Yield the user-defined classes that the scenario selects in place of built-in policies."""
     for choice in (choice for subsystem in partial_scenario.scenario.subsystems for choice in subsystem.choices):
         for where, item in _policies_at(partial_scenario.source.data, tuple(choice.key.split("."))):
@@ -66,7 +66,7 @@ def named_by_parts(partial_scenario: PartialScenario) -> Iterator[Named]:
         yield Named(path, *split_reference(section.policy), f"{base.__module__}.{base.__name__}", methods, place)
 
 
-def _children(value: Any) -> Iterable[tuple[Any, Any]]:
+def _list_children(value: Any) -> Iterable[tuple[Any, Any]]:
     if isinstance(value, BaseModel | dict):
         return (value if isinstance(value, dict) else vars(value)).items()
     return enumerate(value) if isinstance(value, tuple | list) else ()
@@ -75,7 +75,7 @@ def _children(value: Any) -> Iterable[tuple[Any, Any]]:
 def _sections_with_policy(value: Any, path: KeyPath) -> Iterator[tuple[KeyPath, WithOwnPolicy]]:
     if isinstance(value, WithOwnPolicy) and value.policy is not None:
         yield path, value
-    for key, child in _children(value):
+    for key, child in _list_children(value):
         yield from _sections_with_policy(child, (*path, key))
 
 
@@ -83,8 +83,8 @@ def with_bound_policies(value: Any, parts: Sequence[OwnPart], path: KeyPath = ()
     """Return ``value``, a scenario or its part at ``path``, with each client and admission section bound to its class."""
     if not parts:
         return value
-    bound = {key: with_bound_policies(child, parts, (*path, key)) for key, child in _children(value)}
-    if changed := {key: bound[key] for key, child in _children(value) if bound[key] is not child}:
+    bound = {key: with_bound_policies(child, parts, (*path, key)) for key, child in _list_children(value)}
+    if changed := {key: bound[key] for key, child in _list_children(value) if bound[key] is not child}:
         if isinstance(value, BaseModel):
             value = value.model_copy(update=changed)
         else:
@@ -108,7 +108,7 @@ def with_loaded_code(
     if not part.own.is_imported:
         return partial_scenario, []
     try:
-        with blaming((part.own,)):
+        with report_user_errors((part.own,)):
             code = replace(part, options=options).create()
             if code.fewest_fatal < 2:
                 message = f"{reference} does not survive the loss of one piece: test it with check_erasure_code"
@@ -142,7 +142,7 @@ def find(
     return tuple(parts), problems
 
 
-def unchecked(partial_scenario: PartialScenario, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
+def note_unchecked_classes(partial_scenario: PartialScenario, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
     """Return a note for each class that was not checked because it is untrusted or only a variant names it."""
     notes = [
         Problem(part.position, f"{part.reference} was not checked: that executes its file, which needs --trust", part.key)
@@ -150,16 +150,16 @@ def unchecked(partial_scenario: PartialScenario, parts: Iterable[OwnPart]) -> tu
         if not part.own.is_imported
     ]
     for section in _VARIANTS:
-        for path, reference in _references(_at(partial_scenario.source.data, section), section):
+        for path, reference in _find_references(_get_at_path(partial_scenario.source.data, section), section):
             message = f"{reference} was not checked: it is imported when its variant is run"
             notes.append(partial_scenario.problem(path, message))
     return in_order(notes)
 
 
-def _references(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
+def _find_references(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
     if isinstance(data, dict | list):
         for key, value in data.items() if isinstance(data, dict) else enumerate(data):
-            yield from _references(value, (*path, key))
+            yield from _find_references(value, (*path, key))
     elif is_reference(data):
         yield path, data
 
@@ -178,14 +178,14 @@ def _check_methods(part: OwnPart, named: Named) -> None:
 
 def _policies_at(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, Any]]:
     """Yield the key path and value of the policy at ``path``, or of each policy if ``path`` holds a list."""
-    value = _at(data, path)
+    value = _get_at_path(data, path)
     if isinstance(value, list):
         yield from (((*path, place), item) for place, item in enumerate(value))
     else:
         yield path, value
 
 
-def _at(data: Any, path: KeyPath) -> Any:
+def _get_at_path(data: Any, path: KeyPath) -> Any:
     for key in path:
         data = data.get(key) if isinstance(data, dict) else None
     return data

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from feitian_sim.scenario.plugins.loader import imported_beside
+from feitian_sim.scenario.plugins.loader import find_local_imports
 
 #: Modules that read no file, environment variable or clock, apart from the members in ``_READERS``.
 _PURE_MODULES = frozenset({
@@ -43,7 +43,7 @@ _PATH_ATTRIBUTES = frozenset({"data_file", "data_dirs", "base_dir"})
 
 def find_unhashed_input(plugin_file: Path) -> str:
     """Return the first use of something that the scenario's hash does not cover, with its place; "" if there is none."""
-    neighbours = imported_beside(plugin_file)
+    neighbours = find_local_imports(plugin_file)
     local_modules = {path.relative_to(plugin_file.parent).parts[0].removesuffix(".py") for path in neighbours}
     if preloaded := sorted(local_modules & sys.modules.keys() - _PURE_MODULES):
         return f"{plugin_file.name} imports {preloaded[0]}, which this process loaded earlier"

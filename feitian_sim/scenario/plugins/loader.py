@@ -43,7 +43,7 @@ from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
 _STANDARD_LIBRARY = Path(ast.__file__).parent
 _PACKAGE = Path(__file__).parents[2]
-#: The plug-in files that were executed inside :func:`unloading_user_modules`.
+#: The plug-in files that were executed inside :func:`unload_user_modules_after`.
 _executed_files: ContextVar[list[Path]] = ContextVar("executed_plugin_files")
 
 
@@ -97,20 +97,20 @@ def load_class(reference: str, base_dir: Path, position: Position, contract: typ
     """
     match = _REFERENCE.match(reference)
     if match is None:
-        raise _rejected(position, f"{reference!r} is not file.py:Class")
+        raise _create_error(position, f"{reference!r} is not file.py:Class")
     file = base_dir / match["file"]
     if trust_level() is Trust.NONE:
-        raise _rejected(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
+        raise _create_error(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     if reference.startswith(PREFIX):
         return replace(_from_session(reference, position), contract=contract)
     if not is_plain_name(match["file"]) and (stored := base_dir / INPUTS / copy_name(match["file"])).is_file():
         # A results folder has a copy of a file that was outside the folder of its scenario.
         file = stored
     text = _source_text(file, match["file"], position)
-    code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
+    code, source_hash = _compile(file, text), sha256(text.encode()).hexdigest()
     if trust_level() is Trust.READ:
         return OwnClass(reference, file, object, ModuleType(file.stem), source_hash, is_imported=False)
-    helpers = {helper: helper.read_bytes() for helper in imported_beside(file)}
+    helpers = {helper: helper.read_bytes() for helper in find_local_imports(file)}
     announce([file, *helpers])
     module = _run(file, code, position)
     made = vars(module).get(match["name"])
@@ -123,7 +123,7 @@ def load_class(reference: str, base_dir: Path, position: Position, contract: typ
         near = nearest(match["name"], classes)
         hint = f"; did you mean {match['file']}:{near}?" if near else ""
         found = f" (classes in it: {', '.join(classes)})" if classes else " (there is no class in it)"
-        raise _rejected(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
+        raise _create_error(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
     return OwnClass(reference, file, made, module, source_hash, contract=contract, code=code, helpers=helpers)
 
 
@@ -139,7 +139,9 @@ def reload_classes(classes: Sequence[OwnClass]) -> list[OwnClass]:
     for own in files.values():
         for helper, content in own.helpers.items():
             if not helper.is_file() or helper.read_bytes() != content:
-                raise _rejected(Position(str(helper)), "the file has changed since the scenario was loaded: start again")
+                raise _create_error(
+                    Position(str(helper)), "the file has changed since the scenario was loaded: start again"
+                )
         _unload_imports([own.file, *own.helpers])
     modules = {file: _run(file, own.code, Position(str(file))) for file, own in files.items() if own.code is not None}
     reloaded = []
@@ -154,7 +156,7 @@ def reload_classes(classes: Sequence[OwnClass]) -> list[OwnClass]:
 
 def _unload_imports(files: Sequence[Path]) -> None:
     """Remove the user's packages that ``files`` import, directly or indirectly, from ``sys.modules``."""
-    for package in sorted({name for file in files for name in _imported(file)} - {"__main__"}):
+    for package in sorted({name for file in files for name in _list_imports(file)} - {"__main__"}):
         if package in sys.modules and is_user_module(package):
             names = [name for name in list(sys.modules) if name.partition(".")[0] == package]
             sources = [Path(file) for name in names if (file := getattr(sys.modules[name], "__file__", None))]
@@ -171,7 +173,7 @@ def _from_session(reference: str, position: Position) -> OwnClass:
             f"{reference.removeprefix(PREFIX)} was passed from a Python session and is not stored: pass it again, or "
             "save the class in a file and name it as file.py:Class"
         )
-        raise _rejected(position, message)
+        raise _create_error(position, message)
     classes.reset()
     given = classes.given[reference]
     made, prototype = (given, None) if isinstance(given, type) else (type(given), given)
@@ -185,13 +187,13 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
     A run creates the objects of a component itself, so for that the result is a subclass in which the options are set.
     """
     if not own.is_imported:
-        raise _rejected(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
+        raise _create_error(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
     if own.prototype is not None and options:
-        raise _rejected(position, f"{own.reference} is an object and takes no options: pass its class as the kind")
+        raise _create_error(position, f"{own.reference} is an object and takes no options: pass its class as the kind")
     unknown = sorted(set(options) - set(fields_of(own.made) or options))
     if unknown:
         hint = suggestion(unknown[0], fields_of(own.made))
-        raise _rejected(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
+        raise _create_error(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
     options = copy.deepcopy(options)
     try:
         if own.prototype is not None:
@@ -199,7 +201,7 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
         is_component = issubclass(own.made, Component)
         if not is_component and not fields_of(own.made):
             return own.made(**options)
-        with nullcontext() if own.is_in_session else _visible(own.module, own.file.parent):
+        with nullcontext() if own.is_in_session else _make_importable(own.module, own.file.parent):
             return _configure(own.made, options) if is_component else TypeAdapter(own.made).validate_python(options)
     except ValidationError as error:
         raise ScenarioProblems(
@@ -209,7 +211,7 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
         constructors = (method.__code__ for method in list_methods(own.made) if method.__name__ == "__init__")
         file, line = next(((code.co_filename, code.co_firstlineno) for code in constructors), own.place)
         message = f"{own.reference}: {_format(error)} (see {file}:{line})"
-        raise blamed(error, (own,)) or _rejected(position, message) from None
+        raise blame_user_code(error, (own,)) or _create_error(position, message) from None
 
 
 def _configure(component: type[Component], options: dict[str, Any]) -> type[Component]:
@@ -233,7 +235,7 @@ class PluginFailure(ScenarioProblems, PluginError):
     """The error of a plug-in, with its position in the user's code."""
 
 
-def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
+def blame_user_code(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
     """Convert ``error`` to a scenario problem if its traceback includes a user's file; else return None.
 
     The files of a class's base classes count too. A ScenarioError is converted only if it was raised within the class.
@@ -241,7 +243,7 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
     if isinstance(error, ScenarioError) and type(error) not in (ScenarioError, PluginError):
         return None
     files = {file for own in classes for file in _files_of(own)}
-    for frame in _frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
+    for frame in _iterate_frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
         if frame.filename in files:
             position = Position(frame.filename, frame.lineno or 1, 1)
             problem = Problem(position, f"{_format(error)} (in {frame.name})")
@@ -291,7 +293,7 @@ def blame_result(error: BaseException, classes: tuple[OwnClass, ...]) -> Scenari
     else:
         position = Position(*classes[0].place, 1)
         suspect = " or ".join(dict.fromkeys(own.reference for own in classes))
-    frame = next(_frames(error))
+    frame = next(_iterate_frames(error))
     message = (
         f"{_format(error)} (in {Path(frame.filename).name}:{frame.lineno} of the simulator): check what {suspect} takes, "
         "returns and changes. --debug shows the traceback; please report it if the run also fails without plug-ins"
@@ -300,7 +302,7 @@ def blame_result(error: BaseException, classes: tuple[OwnClass, ...]) -> Scenari
 
 
 @contextmanager
-def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
+def report_user_errors(classes: tuple[OwnClass, ...]) -> Iterator[None]:
     """Re-raise any error whose traceback passes through a user's file as a problem of that file.
 
     Other unexpected errors go to :func:`blame_result`.
@@ -310,17 +312,17 @@ def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
     except InvariantError:
         raise
     except (Exception, SystemExit) as error:
-        theirs = blamed(error, classes) or blame_result(error, classes)
+        theirs = blame_user_code(error, classes) or blame_result(error, classes)
         if theirs is None:
             raise
         raise theirs from error
 
 
-def imported_beside(file: Path) -> list[Path]:
+def find_local_imports(file: Path) -> list[Path]:
     """Return the files in or below the folder of ``file`` that it imports, directly or indirectly."""
     folder, found, todo = file.parent, {file}, [file]
     while todo:
-        for name in _imported(todo.pop()):
+        for name in _list_imports(todo.pop()):
             module = folder / f"{name}.py"
             files = {*([module] if module.is_file() else []), *(folder / name).rglob("*.py")}
             todo += sorted(files - found)
@@ -328,7 +330,7 @@ def imported_beside(file: Path) -> list[Path]:
     return sorted(found - {file})
 
 
-def _imported(file: Path) -> Iterator[str]:
+def _list_imports(file: Path) -> Iterator[str]:
     """The top-level names of the modules that a file imports; none for a file that is not Python."""
     try:
         tree = ast.parse(file.read_bytes())
@@ -348,25 +350,25 @@ def _source_text(file: Path, name: str, position: Position) -> str:
         others = sorted(other.name for other in file.parent.glob("*.py")) if file.parent.is_dir() else []
         near = nearest(file.name, others)
         hint = f"; did you mean {near}?" if near else ""
-        raise _rejected(position, f"there is no file {name} in {file.parent}{hint}") from None
+        raise _create_error(position, f"there is no file {name} in {file.parent}{hint}") from None
     except UnicodeDecodeError:
-        raise _rejected(position, f"{name} is not UTF-8") from None
+        raise _create_error(position, f"{name} is not UTF-8") from None
     except (OSError, ValueError) as error:
-        raise _rejected(position, f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
+        raise _create_error(position, f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
 
 
-def _compiled(file: Path, text: str) -> CodeType:
+def _compile(file: Path, text: str) -> CodeType:
     try:
         return compile(text, str(file), "exec", dont_inherit=True)
     except SyntaxError as error:
         raise _not_python(file, error) from None
     except (ValueError, RecursionError, MemoryError) as error:
-        raise _rejected(Position(str(file)), f"not Python: {_format(error)}") from None
+        raise _create_error(Position(str(file)), f"not Python: {_format(error)}") from None
 
 
 def _not_python(file: Path, error: SyntaxError) -> ScenarioProblems:
     place = Position(error.filename or str(file), error.lineno or 1, error.offset or 1)
-    return _rejected(place, f"not Python: {error.msg}")
+    return _create_error(place, f"not Python: {error.msg}")
 
 
 def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
@@ -376,22 +378,22 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
     loading = sys.modules.get(module.__name__)
     if loading is not None and loading.__file__ == module.__file__:
         remedy = 'put what it runs below `if __name__ == "__main__":`'
-        raise _rejected(position, f"{file.name} runs a scenario that names {file.name} itself: {remedy}")
+        raise _create_error(position, f"{file.name} runs a scenario that names {file.name} itself: {remedy}")
     try:
-        with _visible(module, file.parent):
+        with _make_importable(module, file.parent):
             exec(code, module.__dict__)
     except SyntaxError as error:
         raise _not_python(file, error) from None
     except KeyboardInterrupt:
         raise
     except BaseException as error:
-        line = next((frame.lineno or 1 for frame in _frames(error) if frame.filename == str(file)), 1)
+        line = next((frame.lineno or 1 for frame in _iterate_frames(error) if frame.filename == str(file)), 1)
         message = f"{_format(error)} while the file is loaded"
-        raise _rejected(Position(str(file), line, 1), message) from None
+        raise _create_error(Position(str(file), line, 1), message) from None
     return module
 
 
-def _frames(error: BaseException, kind: type[BaseException] = BaseException) -> Iterator[traceback.FrameSummary]:
+def _iterate_frames(error: BaseException, kind: type[BaseException] = BaseException) -> Iterator[traceback.FrameSummary]:
     """Yield the traceback frames of an error and its causes of type ``kind``, innermost first. SimPy chains errors."""
     seen: list[BaseException] = []
     cause: BaseException | None = error
@@ -402,7 +404,7 @@ def _frames(error: BaseException, kind: type[BaseException] = BaseException) -> 
 
 
 @contextmanager
-def _visible(module: ModuleType, folder: Path) -> Iterator[None]:
+def _make_importable(module: ModuleType, folder: Path) -> Iterator[None]:
     # Dataclasses and pydantic look their module up while a class is made, and the file may import a neighbour;
     # afterwards everything is as before.
     before = set(sys.modules)
@@ -422,7 +424,7 @@ def _visible(module: ModuleType, folder: Path) -> Iterator[None]:
 
 
 @contextmanager
-def unloading_user_modules() -> Iterator[list[Path]]:
+def unload_user_modules_after() -> Iterator[list[Path]]:
     """Yield the plug-in files that the block executes. If there are any, unload the user's packages that it imported.
 
     So a notebook or a Dask worker reads an edited library again for the next study. Installed packages stay loaded, and
@@ -465,5 +467,5 @@ def _format(error: BaseException) -> str:
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
-def _rejected(position: Position, message: str) -> ScenarioProblems:
+def _create_error(position: Position, message: str) -> ScenarioProblems:
     return ScenarioProblems([Problem(position, message)])

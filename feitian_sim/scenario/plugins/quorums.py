@@ -13,7 +13,7 @@ from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.roles import NUWA_ROLE, roles
 
 
@@ -52,14 +52,14 @@ def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, Custo
             raise ScenarioProblems([Problem(part.position, message, part.key)])
         zone_of = dict(zip(scenario.cluster.rack_names, scenario.cluster.rack_zones, strict=True))
         quorums = Quorums(part.create(), [zone_of.get(rack_of(machine), 0) for machine in machines])
-        with blaming((part.own,)):
+        with report_user_errors((part.own,)):
             tolerated = min(min(quorums.count_tolerated(members), (len(members) - 1) // 2) for members in memberships)
             defect = next(filter(None, map(quorums.find_defect, filter(None, memberships))), "")
         logs[role] = CustomLog(key, quorums, tolerated, defect)
     return logs
 
 
-def tolerated_members(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, int]:
+def count_tolerated_members(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, int]:
     """Return :attr:`CustomLog.tolerated` for each role with user-defined quorums."""
     return {role: log.tolerated for role, log in custom_logs(scenario, parts).items()}
 

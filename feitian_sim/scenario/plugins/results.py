@@ -49,15 +49,15 @@ def guard_results(plugin: type[Any], contract: type[Any]) -> None:
 
 def _guard(method: FunctionType, name: str, expected: _Expected) -> Callable[..., Any]:
     @wraps(method)
-    def guarded(self: object, /, *arguments: Any, **keywords: Any) -> Any:
+    def call_and_check(self: object, /, *arguments: Any, **keywords: Any) -> Any:
         LAST_CALLED.set(method)
         result = method(self, *arguments, **keywords)
         if not isinstance(result, expected.types) or (isinstance(result, float) and isnan(result)):
             raise invalid_result(self, name, result, expected.text)
         return result
 
-    vars(guarded)["is_guarded"] = True
-    return guarded
+    vars(call_and_check)["is_guarded"] = True
+    return call_and_check
 
 
 @cache

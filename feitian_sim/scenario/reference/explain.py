@@ -19,7 +19,7 @@ from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import dotted, nearest, shortened
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import platform_model
-from feitian_sim.scenario.renamed import REMOVED, new_name, renamed_metric
+from feitian_sim.scenario.renamed import REMOVED, describe_renamed_metric, new_name
 from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
 
@@ -61,16 +61,16 @@ def explain(key: str) -> Explanation:
         with suppress(ValueError):
             metric, statistic = metrics.split(key)
     if metric is None:
-        if message := renamed_metric(key):
+        if message := describe_renamed_metric(key):
             raise ScenarioError(message)
         return _explain_key(key)
     which = f"{statistic} of " if statistic else ""
     inside = tuple((name, "") for name in metric.names()) if metric.statistics and not statistic else ()
     kind = "metric with many values" if metric.statistics else "metric"
-    return Explanation(key, kind, _unit(metric, key), "", "", f"{which}{metric.definition}", inside)
+    return Explanation(key, kind, _format_unit(metric, key), "", "", f"{which}{metric.definition}", inside)
 
 
-def _unit(metric: Metric, name: str) -> str:
+def _format_unit(metric: Metric, name: str) -> str:
     is_ratio = without_kind(metric.id).endswith("_ratio") and not name.endswith((".count", ".open"))
     return "none (a ratio: 0.25 is 25%)" if is_ratio else metric.unit_of(name) or "count"
 
@@ -80,13 +80,13 @@ def keys(prefix: str = "") -> list[str]:
     return [name for name, _ in _explain_key(prefix).inside] if prefix else list(field_names(platform_model()))
 
 
-def described_keys() -> Iterator[tuple[str, str]]:
+def list_described_keys() -> Iterator[tuple[str, str]]:
     """Yield each scenario key and kind with its description. One that occurs in many places has its shortest path."""
     pending = [("", [Branch(None, platform_model())])]
     models: set[type[BaseModel]] = set()
     described: set[tuple[str, str]] = set()
     for key, found in pending:
-        items = _items(found)
+        items = _unwrap_lists(found)
         for branch in items:
             if branch.model is None:
                 pending += [(f"{key}.NAME", list(branches(value))) for value in inner(branch, "NAME")]
@@ -94,7 +94,7 @@ def described_keys() -> Iterator[tuple[str, str]]:
                 models.add(branch.model)
                 parent = f"{key}.{branch.tag}" if branch.tag and len(items) > 1 else key
                 if parent != key:
-                    yield parent, _doc(branch.model)
+                    yield parent, _format_docstring(branch.model)
                 for name, field in field_names(branch.model).items():
                     path, text = f"{parent}.{name}".lstrip("."), format_text(field.description)
                     pending.append((path, list(branches(annotation_of(field)))))
@@ -115,13 +115,13 @@ def _explain_key(key: str) -> Explanation:
         if isinstance(part, int):
             continue
         # A kind hides the keys of the same name in other kinds: ``load.read`` is the load, not the weight of reads.
-        items = [branch for branch in _items(found) if branch.tag == part] or _items(found)
+        items = [branch for branch in _unwrap_lists(found) if branch.tag == part] or _unwrap_lists(found)
         named_values = _list_named_values(items)
         value_keys = [name for branch in named_values if branch.model for name in field_names(branch.model)]
         if part in value_keys and not any(following in value_keys for following in path[depth + 1 : depth + 2]):
             # The name is left out, as in ``statistics.low``.
             items = named_values
-        steps = [(step, at) for branch in items for step, at in _named(branch, part, chosen)]
+        steps = [(step, at) for branch in items for step, at in _follow_name(branch, part, chosen)]
         if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
             continue
         if not steps:
@@ -148,8 +148,8 @@ def _set_by_default(field: FieldInfo | None) -> dict[str, Any]:
 
 def explain_model(name: str, model: type[BaseModel], kind: str) -> Explanation:
     """Explain a pluggable policy from its pydantic model: what it does, and its options."""
-    inside = [(option, text) for option, text in _inside([Branch(None, model)]) if option != "kind"]
-    return Explanation(name, kind, "", "", "", _doc(model), tuple(inside))
+    inside = [(option, text) for option, text in _list_names_below([Branch(None, model)]) if option != "kind"]
+    return Explanation(name, kind, "", "", "", _format_docstring(model), tuple(inside))
 
 
 def explain_options(model: type[BaseModel]) -> list[Explanation]:
@@ -159,12 +159,12 @@ def explain_options(model: type[BaseModel]) -> list[Explanation]:
 
 
 def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
-    names = [name for name, _ in _inside(found)]
+    names = [name for name, _ in _list_names_below(found)]
     before = f"{parent}." if parent else ""
     if remedy := REMOVED.get(before + part):
         return f"{before}{part} was removed: {remedy}"
     # ``load.file_size`` is a key too, of whatever kind of load.
-    below = [name for branch in _items(found) if branch.model for name in field_names(branch.model)]
+    below = [name for branch in _unwrap_lists(found) if branch.model for name in field_names(branch.model)]
     if new := new_name(part, [*names, *below], parent):
         return f"{before}{part} was renamed to {before}{new}"
     metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
@@ -174,12 +174,12 @@ def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     return f"there is no {what}{hint} (allowed: {shortened(sorted(names))})"
 
 
-def _items(found: Iterable[Branch]) -> list[Branch]:
+def _unwrap_lists(found: Iterable[Branch]) -> list[Branch]:
     """Replace lists by their items, so that ``faults.rate`` needs no index."""
     result: list[Branch] = []
     for branch in found:
         item = inner(branch, 0) if branch.model is None and get_origin(branch.annotation) in (tuple, list) else []
-        result += _items(part for annotation in item for part in branches(annotation)) if item else [branch]
+        result += _unwrap_lists(part for annotation in item for part in branches(annotation)) if item else [branch]
     return result
 
 
@@ -190,11 +190,11 @@ def _list_named_values(mappings: Iterable[Branch]) -> list[Branch]:
 
 def _is_name_of_item(found: list[Branch], part: str) -> bool:
     """Return whether ``part`` could be the name of a list item, like ``etl`` in ``load.etl.clients``."""
-    names = [name for name, _ in _inside(found)]
+    names = [name for name, _ in _list_names_below(found)]
     return "name" in names and nearest(part, names) is None
 
 
-def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldInfo | None]]:
+def _follow_name(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldInfo | None]]:
     # Once a kind is chosen, its name again is one of its keys.
     if branch.tag == part and not chosen:
         return [(branch, None)]
@@ -203,7 +203,9 @@ def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldI
         field = fields.get(part)
         if field is None and (wrapped := getattr(branch.model, "short_for", None)):
             # The wrapped value may be written directly.
-            return [step for kind in branches(annotation_of(fields[wrapped])) for step in _named(kind, part, chosen)]
+            return [
+                step for kind in branches(annotation_of(fields[wrapped])) for step in _follow_name(kind, part, chosen)
+            ]
         return [(step, field) for step in branches(annotation_of(field))] if field is not None else []
     return [(step, None) for annotation in inner(branch, part) for step in branches(annotation)]
 
@@ -212,15 +214,17 @@ def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Expl
     values = [branch for branch in found if branch.annotation is not type(None)]
     models = [branch.model for branch in values if branch.model]
     description = format_text(field.description) if field else ""
-    if not description or (len(models) == 1 and _doc(models[0]) and key.endswith(str(values[0].tag))):
-        description = _doc(models[0]) if models else description
-    default = "" if field is None or field.is_required() else _default(field)
-    kinds = dict.fromkeys(kind for branch in values for kind in _types(branch))
-    inside = _inside(values) or tuple((f"{NAME}.{name}", text) for name, text in _inside(_list_named_values(values)))
-    return Explanation(key, " or ".join(kinds), "", default, _allowed(values, field), description, inside)
+    if not description or (len(models) == 1 and _format_docstring(models[0]) and key.endswith(str(values[0].tag))):
+        description = _format_docstring(models[0]) if models else description
+    default = "" if field is None or field.is_required() else _format_default(field)
+    kinds = dict.fromkeys(kind for branch in values for kind in _describe_types(branch))
+    inside = _list_names_below(values) or tuple(
+        (f"{NAME}.{name}", text) for name, text in _list_names_below(_list_named_values(values))
+    )
+    return Explanation(key, " or ".join(kinds), "", default, _format_allowed(values, field), description, inside)
 
 
-def _default(field: FieldInfo) -> str:
+def _format_default(field: FieldInfo) -> str:
     value: Any = field.get_default(call_default_factory=True, validated_data={})
     # A default that is not validated is a placeholder for a value that comes from a data file.
     if value is PydanticUndefined or field.validate_default is False:
@@ -234,14 +238,18 @@ def _default(field: FieldInfo) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _types(branch: Branch) -> list[str]:
+def _describe_types(branch: Branch) -> list[str]:
     """Describe the allowed types of a key. A constant may be written as a mapping or as a bare value."""
     value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
     drawn = ["{between: [low, high]}, drawn for each injection"] if DRAWN in branch.metadata else []
-    return [*(_type(step) for step in (branches(annotation_of(value)) if value else ())), _type(branch), *drawn]
+    return [
+        *(_describe_type(step) for step in (branches(annotation_of(value)) if value else ())),
+        _describe_type(branch),
+        *drawn,
+    ]
 
 
-def _type(branch: Branch) -> str:
+def _describe_type(branch: Branch) -> str:
     for item in branch.metadata:
         if isinstance(item, WithJsonSchema) and item.json_schema:
             return str(item.json_schema.get("description", "text"))
@@ -255,7 +263,7 @@ def _type(branch: Branch) -> str:
     return "one of these" if origin is Literal else _PLAIN.get(branch.annotation, "anything")
 
 
-def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
+def _format_allowed(values: list[Branch], field: FieldInfo | None) -> str:
     names = [
         str(value)
         for branch in values
@@ -271,11 +279,11 @@ def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
     return shortened(list(dict.fromkeys([*names, *bounds])))
 
 
-def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
+def _list_names_below(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
     """The names below a key: the kinds of a tagged union, or the keys of a mapping."""
-    items = {(branch.tag, branch.model): branch for branch in _items(found) if branch.model is not None}
+    items = {(branch.tag, branch.model): branch for branch in _unwrap_lists(found) if branch.model is not None}
     if len(items) > 1 and all(tag for tag, _ in items) and any("kind" in model.model_fields for _, model in items):
-        named = [(tag or "", _doc(model)) for tag, model in items]
+        named = [(tag or "", _format_docstring(model)) for tag, model in items]
     else:
         every = [
             (name, format_text(field.description)) for _, model in items for name, field in field_names(model).items()
@@ -291,7 +299,7 @@ def format_text(text: str | None) -> str:
     return " ".join((text or "").replace("``", "").split())
 
 
-def _doc(model: type[BaseModel]) -> str:
+def _format_docstring(model: type[BaseModel]) -> str:
     # A generic model that was given its type has no docstring of its own.
     origin = model.__pydantic_generic_metadata__["origin"] or model
     return format_text(origin.__doc__)

@@ -16,11 +16,11 @@ from typing import get_type_hints
 
 from pydantic import BaseModel
 
-from feitian_sim.faults.triggers import declared_records
+from feitian_sim.faults.triggers import list_declared_records
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.invariants import ids_and_names, known_invariants
+from feitian_sim.scenario.invariants import ids_and_names, list_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.reference.explain import Explanation, explain, explain_model, explain_options, format_text, keys
 from feitian_sim.scenario.reference.preset_list import list_presets
@@ -112,7 +112,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         found.append(Explanation(name, f"a metric of each {subject_of(name)}", metric.unit, "", "", metric.definition))
     if name in ROLES:
         found.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
-    for invariant in known_invariants():
+    for invariant in list_invariants():
         if invariant.is_among([name]):
             subject = "recovery" if invariant.when == "liveness" else "safety"
             kind = f"an invariant of {subject} (id {invariant.id}, name {invariant.name})"
@@ -131,7 +131,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
             found.append(Explanation(name, f"{preset.noun}, as in {preset.key}: {name}", "", "", "", text, values))
     head = name.partition(".")[0]
     found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
-    if not found and (module := declared_records(head).get(name)):
+    if not found and (module := list_declared_records(head).get(name)):
         found.append(_explain_record(name, module))
     if rejection is not None and not found:
         raise ScenarioError(_with_nearest(name, str(rejection))) from None
@@ -162,10 +162,10 @@ def _with_nearest(name: str, rejection: str) -> str:
     if " was removed: " in rejection or " was renamed to " in rejection:
         return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
-    ids += declared_records(name.partition(".")[0]) if name != name.lower() else ()
+    ids += list_declared_records(name.partition(".")[0]) if name != name.lower() else ()
     near = nearest(
         name,
-        [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(known_invariants())],
+        [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(list_invariants())],
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", rejection)

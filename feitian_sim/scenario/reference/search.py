@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.invariants import known_invariants
+from feitian_sim.scenario.invariants import list_invariants
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.reference.explain import described_keys, format_text
+from feitian_sim.scenario.reference.explain import format_text, list_described_keys
 from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, fact_kinds
 from feitian_sim.scenario.subsystems import GAUGES
 from feitian_sim.shennong.metric_catalogue import METRICS
@@ -32,12 +32,12 @@ def entries() -> Iterator[Entry]:
     yield from (Entry(name, "role", text) for name, text in ROLES.items())
     yield from (Entry(metric.id, "metric", format_text(f"{metric.label}: {metric.definition}")) for metric in library())
     yield from (Entry(row.name, "metric", format_text(f"{row.label}: {row.definition}")) for row in DESIGN_ROWS.values())
-    yield from (Entry(key, "key", text) for key, text in described_keys())
+    yield from (Entry(key, "key", text) for key, text in list_described_keys())
     for table in CHOICES.values():
         yield from (Entry(name, "policy", format_text(policy.__doc__)) for name, policy in table.items())
     yield from (Entry(name, "facts", format_text(what.__doc__)) for name, what in fact_kinds().items())
     yield from (Entry(name, "gauge", gauge.definition) for gauges in (METRICS, GAUGES) for name, gauge in gauges.items())
-    yield from (Entry(item.name, "invariant", item.claim) for item in known_invariants())
+    yield from (Entry(item.name, "invariant", item.claim) for item in list_invariants())
 
 
 def search(query: str, among: Iterable[Entry]) -> list[Entry]:
@@ -53,11 +53,11 @@ def search(query: str, among: Iterable[Entry]) -> list[Entry]:
             in_name = sum(bool(word.search(entry.name)) for word in words)
             start = min((found.start() for word in words if (found := word.search(entry.meaning))), default=0)
             rank = (entry.kind == "scenario", -in_name, len(re.split(r"[._/-]", entry.name)) if in_name else start)
-            ranked.append((rank, Entry(entry.name, entry.kind, _excerpt(entry.meaning, 0 if in_name else start))))
+            ranked.append((rank, Entry(entry.name, entry.kind, _shorten(entry.meaning, 0 if in_name else start))))
     return [entry for _, entry in sorted(ranked, key=lambda pair: pair[0])]
 
 
-def _excerpt(text: str, around: int) -> str:
+def _shorten(text: str, around: int) -> str:
     if around > _LEAD and len(text) > _EXCERPT:
         text = "..." + text[text.rfind(" ", 0, around - _LEAD // 2) + 1 :]
     return text if len(text) <= _EXCERPT else text[:_EXCERPT].rpartition(" ")[0] + "..."

@@ -34,15 +34,15 @@ def read_extended(path: Origin, shown: str | None = None) -> tuple[Source, list[
     Raises ScenarioProblems when a file of the chain cannot be read, or extends itself.
     """
     if isinstance(path, InMemory):
-        return extended(path.source(), [], path.parent / DICT_NAME, DICT_NAME, ())
+        return apply_extends(path.source(), [], path.parent / DICT_NAME, DICT_NAME, ())
     return _read(path, shown or str(path), ())
 
 
 def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list[Problem]]:
-    return extended(*read(path, shown), path, shown, chain)
+    return apply_extends(*read(path, shown), path, shown, chain)
 
 
-def extended(
+def apply_extends(
     source: Source, problems: list[Problem], path: Path, shown: str, chain: tuple[Path, ...]
 ) -> tuple[Source, list[Problem]]:
     """Merge into ``source`` what it extends. ``chain``: the files that extend ``path``, which is ``shown`` so."""

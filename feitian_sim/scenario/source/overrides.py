@@ -32,16 +32,16 @@ def split(text: str) -> tuple[KeyPath, Any]:
     """Parse ``"a.b[2]=3"`` into ``(("a", "b", 2), 3)``. Raises ScenarioProblems."""
     name, equals, value = text.partition("=")
     if not equals or not name.strip():
-        raise _rejected(text, "write key=value, for example cluster.racks=20")
+        raise _create_error(text, "write key=value, for example cluster.racks=20")
     path = key_path(name)
     if path is None:
-        raise _rejected(name, "not a key: write, for example, pangu.replicas or faults[0].at")
+        raise _create_error(name, "not a key: write, for example, pangu.replicas or faults[0].at")
     try:
         source, problems = parse(value, _place(name).file)
     except ScenarioProblems as error:
-        raise _rejected(name, error.problems[0].message) from None
+        raise _create_error(name, error.problems[0].message) from None
     if problems:
-        raise _rejected(name, problems[0].message)
+        raise _create_error(name, problems[0].message)
     return path, source.data
 
 
@@ -169,11 +169,11 @@ def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any
 def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> None:
     name, whole = dotted(path[:depth]), dotted(path)
     if isinstance(part, str) and not isinstance(container, dict):
-        raise _rejected(whole, f"{name} is {describe(container)}, not a mapping with a key {part!r}")
+        raise _create_error(whole, f"{name} is {describe(container)}, not a mapping with a key {part!r}")
     if isinstance(part, int) and not isinstance(container, list):
-        raise _rejected(whole, f"{name} is {describe(container)}, not a list with an item {part}")
+        raise _create_error(whole, f"{name} is {describe(container)}, not a list with an item {part}")
     if isinstance(part, int) and part > len(container):
-        raise _rejected(whole, f"{name} has {len(container)} items, so there is no {name}[{part}]; they count from 0")
+        raise _create_error(whole, f"{name} has {len(container)} items, so there is no {name}[{part}]; they count from 0")
 
 
 def locate_override(override: str) -> Position:
@@ -187,7 +187,7 @@ def _place(name: str) -> Position:
     return Position(f"--set {name.strip()}")
 
 
-def _rejected(name: str, message: str) -> ScenarioProblems:
+def _create_error(name: str, message: str) -> ScenarioProblems:
     return ScenarioProblems([Problem(_place(name), message, name)])
 
 
@@ -202,13 +202,13 @@ def split_axes(settings: Sequence[str], varied: Sequence[str] = ()) -> tuple[tup
     for setting in (*settings, *varied):
         key, equals, text = setting.partition("=")
         if not equals or not key.strip():
-            raise _rejected(setting, "write key=value, or an axis as key=value,value")
+            raise _create_error(setting, "write key=value, or an axis as key=value,value")
         values = _at_top_level(text)
         if len(values) == 1 and key.strip() not in axes and setting not in varied:
             single.append(setting)
             continue
         if not all(values):
-            raise _rejected(key, f"the axis {text!r} has an empty value")
+            raise _create_error(key, f"the axis {text!r} has an empty value")
         earlier = axes.get(key.strip(), ())
         axes[key.strip()] = (*earlier, *(value for value in values if value not in earlier))
     return tuple(single), axes

@@ -22,7 +22,7 @@ from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.shipped_files import names_like
 from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import nearest
-from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
+from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, create_error, mark
 
 #: A scenario is written by people; a larger file is a mistake.
 MAX_SIZE_BYTES = 1 << 20
@@ -36,13 +36,13 @@ def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
     ``shown`` is the name for messages. Raises ScenarioProblems when reading cannot continue.
     """
     name = shown or str(path)
-    source, problems = parse(_text(path, name), name)
+    source, problems = parse(_read_text(path, name), name)
     if source.data is None:
         message = "the file is empty: a scenario needs at least name, duration and cluster"
-        raise rejected(Position(name, 1, 1), message)
+        raise create_error(Position(name, 1, 1), message)
     if not isinstance(source.data, dict):
         found = describe(source.data)
-        raise rejected(source.values[()], f"a scenario is a mapping of keys to values; found {found}")
+        raise create_error(source.values[()], f"a scenario is a mapping of keys to values; found {found}")
     # Keys that start with "x-" hold anchors for use elsewhere in the file.
     for key in [key for key in source.data if key.startswith("x-")]:
         del source.data[key]
@@ -59,23 +59,23 @@ def parse(text: str, name: str) -> tuple[Source, list[Problem]]:
     return Source(data, walk.keys, walk.values), walk.problems  # type: ignore[arg-type]
 
 
-def _text(path: Path, name: str) -> str:
+def _read_text(path: Path, name: str) -> str:
     whole = Position(name)
     try:
         status = path.stat()
         if stat.S_ISDIR(status.st_mode):
-            raise rejected(whole, "this is a folder; give the scenario file inside it")
+            raise create_error(whole, "this is a folder; give the scenario file inside it")
         if not stat.S_ISREG(status.st_mode):
-            raise rejected(whole, "not a regular file")
+            raise create_error(whole, "not a regular file")
         if status.st_size > MAX_SIZE_BYTES:
             size = f"{status.st_size / (1 << 20):.1f} MiB"
-            raise rejected(whole, f"the file has {size}; a scenario has at most 1 MiB (large inputs are traces)")
+            raise create_error(whole, f"the file has {size}; a scenario has at most 1 MiB (large inputs are traces)")
         raw = path.read_bytes()
     except FileNotFoundError:
-        raise rejected(whole, f"there is no such file{_neighbours(path)}{_shipped(path)}") from None
+        raise create_error(whole, f"there is no such file{_suggest_nearby_file(path)}{_suggest_example(path)}") from None
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
-        raise rejected(whole, f"the file cannot be read: {reason}") from None
+        raise create_error(whole, f"the file cannot be read: {reason}") from None
     try:
         return raw.decode("utf-8-sig")
     except UnicodeDecodeError as error:
@@ -83,10 +83,10 @@ def _text(path: Path, name: str) -> str:
         line = before.count(b"\n") + 1
         column = len(before[before.rfind(b"\n") + 1 :].decode("utf-8-sig", "replace")) + 1
         message = f"the file is not UTF-8 (byte 0x{raw[error.start]:02x}): save it as UTF-8"
-        raise rejected(Position(name, line, column), message) from None
+        raise create_error(Position(name, line, column), message) from None
 
 
-def _neighbours(path: Path) -> str:
+def _suggest_nearby_file(path: Path) -> str:
     try:
         names = sorted(other.name for other in path.parent.iterdir() if other.suffix in {".yaml", ".yml"})
     except OSError:
@@ -95,7 +95,7 @@ def _neighbours(path: Path) -> str:
     return f"; did you mean {path.with_name(near)}?" if near else ""
 
 
-def _shipped(path: Path) -> str:
+def _suggest_example(path: Path) -> str:
     commands = " or ".join(f"`feitian init --example {name}`" for name in names_like(path))
     return f" (an example has this name: {commands} copies it to {path.stem}.yaml)" if commands else ""
 
@@ -120,13 +120,13 @@ def _compose(text: str, name: str) -> Node | None:
     except ReaderError as error:
         before = text[: error.position]
         position = Position(name, before.count("\n") + 1, len(before) - before.rfind("\n"))
-        raise rejected(position, f"character U+{ord(text[error.position]):04X} is not allowed in YAML") from None
+        raise create_error(position, f"character U+{ord(text[error.position]):04X} is not allowed in YAML") from None
     except MarkedYAMLError as error:
-        raise rejected(mark(name, error.problem_mark or error.context_mark), _yaml_message(error)) from None
+        raise create_error(mark(name, error.problem_mark or error.context_mark), _yaml_message(error)) from None
     except RecursionError:
-        raise rejected(Position(name), f"nested deeper than {MAX_DEPTH} levels") from None
+        raise create_error(Position(name), f"nested deeper than {MAX_DEPTH} levels") from None
     except (YAMLError, ValueError, TypeError, AttributeError, IndexError, AssertionError) as error:
-        raise rejected(Position(name), f"not YAML: {error}") from None
+        raise create_error(Position(name), f"not YAML: {error}") from None
 
 
 def _yaml_message(error: MarkedYAMLError) -> str:

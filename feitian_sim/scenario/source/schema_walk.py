@@ -46,10 +46,10 @@ def branches(annotation: Any, metadata: tuple[Any, ...] = ()) -> Iterator[Branch
             yield from branches(part)
     else:
         tag = next((item.tag for item in metadata if isinstance(item, Tag)), None)
-        yield Branch(tag or _kind(annotation), annotation, metadata)
+        yield Branch(tag or _get_kind(annotation), annotation, metadata)
 
 
-def _kind(annotation: Any) -> str | None:
+def _get_kind(annotation: Any) -> str | None:
     if not (isinstance(annotation, type) and issubclass(annotation, BaseModel)):
         return None
     field = annotation.model_fields.get("kind")

@@ -29,7 +29,7 @@ def problems_of(source: Source, model: type[BaseModel], errors: Iterable[ErrorDe
     """Convert pydantic errors to problems, dropping errors that are only side effects of other errors."""
     placed = [(locate(model, source.data, error["loc"]), error) for error in errors]
     return [
-        _problem(source, place, error)
+        _create_problem(source, place, error)
         for place, error in placed
         if not _is_other_shape(place, error, placed)
         and not _is_misspelt(place, error, placed)
@@ -63,13 +63,13 @@ def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place
     return error["type"] == "missing" and any(
         other["type"] == "extra_forbidden"
         and where.path[:-1] == place.path
-        and _intended(str(where.path[-1]), _names(where.parents)) == place.rest[-1]
+        and _guess_intended_key(str(where.path[-1]), _list_keys(where.parents)) == place.rest[-1]
         for where, other in placed
         if place.rest
     )
 
 
-def _intended(key: str, names: Sequence[str]) -> str | None:
+def _guess_intended_key(key: str, names: Sequence[str]) -> str | None:
     return new_name(key, names) or nearest(key, names)
 
 
@@ -81,24 +81,24 @@ def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place,
     )
 
 
-def _names(parents: Iterable[Branch]) -> list[str]:
+def _list_keys(parents: Iterable[Branch]) -> list[str]:
     return [name for branch in parents if branch.model for name in field_names(branch.model)]
 
 
-def _problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
+def _create_problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
     kind, path = error["type"], place.path
     name = dotted(path)
     if kind == "extra_forbidden":
         return Problem(source.key(path), _unknown_key(place), name)
     if kind == "missing":
-        return Problem(source.key(path), _missing(place), dotted((*path, *place.rest)))
+        return Problem(source.key(path), _describe_missing_key(place), dotted((*path, *place.rest)))
     if kind == "union_tag_invalid":
         tagged = isinstance(error["input"], dict)
         where = source.value((*path, "kind")) if tagged else source.value(path)
         return Problem(where, _unknown_kind(name, place, str(error["ctx"]["tag"])), name)
     if kind == "union_tag_not_found":
         return Problem(source.value(path), _no_kind(name, place, error["input"]), name)
-    tagged = len(_kinds(place)) > 1 and kind in {"model_attributes_type", "model_type", "dict_type"}
+    tagged = len(_list_kinds(place)) > 1 and kind in {"model_attributes_type", "model_type", "dict_type"}
     where = source.value(path)
     message = _no_kind(name, place, error["input"]) if tagged else _value_message(place, error, where.text)
     # A problem of --set names its key already, but not the keys within its value.
@@ -108,7 +108,7 @@ def _problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
 
 def _unknown_key(place: Place) -> str:
     key = str(place.path[-1])
-    names = _names(place.parents)
+    names = _list_keys(place.parents)
     parent = dotted(place.path[:-1])
     if place.path[0] == "faults" and isinstance(place.path[-2], int) and key in _ENDING_KEYS:
         own = [name for name in _ENDING_KEYS if name in names]
@@ -118,12 +118,12 @@ def _unknown_key(place: Place) -> str:
         # `feitian explain` lists the keys of each kind under its name.
         return f"unknown key {key!r} in {parent}; it is a kind: write `kind: {key}`, and its keys beside that"
     near = rename_or_suggestion(key, names, parent)
-    if not _intended(key, names) and (home := _home(key, place.parents)):
+    if not _guess_intended_key(key, names) and (home := _find_accepting_section(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"
     return f"unknown key {key!r}{f' in {parent}' if parent else ''}{near}"
 
 
-def _home(key: str, parents: Iterable[Branch]) -> str | None:
+def _find_accepting_section(key: str, parents: Iterable[Branch]) -> str | None:
     """Return the name of a sibling section that accepts ``key``, or None."""
     for branch in parents:
         for name, field in field_names(branch.model).items() if branch.model else ():
@@ -133,14 +133,14 @@ def _home(key: str, parents: Iterable[Branch]) -> str | None:
     return None
 
 
-def _missing(place: Place) -> str:
+def _describe_missing_key(place: Place) -> str:
     key = str((place.rest or place.path)[-1])
-    meaning = _meaning(place, key)
+    meaning = _describe_key(place, key)
     parent = dotted(place.path)
     return f"{key!r} is missing{f' in {parent}' if parent else ''}{f': {meaning}' if meaning else ''}"
 
 
-def _meaning(place: Place, key: str) -> str | None:
+def _describe_key(place: Place, key: str) -> str | None:
     fields = [field_names(branch.model).get(key) for branch in place.parents if branch.model]
     field = next((field for field in fields if field and field.description), None)
     if field is None:
@@ -149,19 +149,19 @@ def _meaning(place: Place, key: str) -> str | None:
     return field.description if example is None else f"{field.description} For example, {key}: {example}"
 
 
-def _kinds(place: Place) -> list[str]:
+def _list_kinds(place: Place) -> list[str]:
     return sorted(branch.tag for branch in place.allowed if branch.tag)
 
 
 def _unknown_kind(name: str, place: Place, found: str) -> str:
-    return f"{name}: there is no kind {found!r}{rename_or_suggestion(found, _kinds(place))}"
+    return f"{name}: there is no kind {found!r}{rename_or_suggestion(found, _list_kinds(place))}"
 
 
 def _no_kind(name: str, place: Place, found: Any) -> str:
-    kinds = shortened(_kinds(place))
+    kinds = shortened(_list_kinds(place))
     if isinstance(found, dict):
         example = (
-            "; a range is {kind: uniform, low: ..., high: ...}" if {"uniform", "weibull"} <= {*_kinds(place)} else ""
+            "; a range is {kind: uniform, low: ..., high: ...}" if {"uniform", "weibull"} <= {*_list_kinds(place)} else ""
         )
         return f"{name}: 'kind' is missing (allowed: {kinds}){example}"
     return f"{name} must be a mapping with a 'kind' (allowed: {kinds}); found {describe(found)}"
@@ -171,21 +171,21 @@ def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
     kind = error["type"]
     if kind in {"literal_error", "enum"}:
         # The place of a mapping's key has the type of its value, so the allowed keys come from the error.
-        allowed = _literals(place) or re.findall(r"'([^']*)'", str(error.get("ctx", {}).get("expected", "")))
+        allowed = _list_literals(place) or re.findall(r"'([^']*)'", str(error.get("ctx", {}).get("expected", "")))
         hint = rename_or_suggestion(str(error["input"]), allowed)
-        keys = f"; or a mapping with {shortened(names)}" if (names := _names(place.allowed)) else ""
+        keys = f"; or a mapping with {shortened(names)}" if (names := _list_keys(place.allowed)) else ""
         return f"{describe(error['input'])} is not allowed here{hint}{keys}"
     if kind.startswith("date_"):
         number = "a number or " if any(branch.annotation is float for branch in place.allowed) else ""
         return f"must be {number}a date that exists, such as 2024-01-31; found {describe(error['input'])}"
-    if kind == "model_type" and (names := _names(place.allowed)):
+    if kind == "model_type" and (names := _list_keys(place.allowed)):
         return f"{format_value_error(error, written)} (keys: {shortened(names)})"
-    if kind == "string_pattern_mismatch" and (meaning := _meaning(place, str(place.path[-1]))):
+    if kind == "string_pattern_mismatch" and (meaning := _describe_key(place, str(place.path[-1]))):
         return f"{describe(error['input'])} does not fit: {meaning}"
     return format_value_error(error, written)
 
 
-def _literals(place: Place) -> list[str]:
+def _list_literals(place: Place) -> list[str]:
     return [str(value) for branch in place.allowed for value in get_args(branch.annotation)]
 
 

@@ -35,11 +35,11 @@ class Source:
 
     def key(self, path: KeyPath) -> Position:
         """Return the position of the key at ``path``, falling back to its nearest ancestor."""
-        return self._nearest(path, self.keys)
+        return self._find_nearest(path, self.keys)
 
     def value(self, path: KeyPath) -> Position:
         """Return the position of the value at ``path``, falling back to its nearest ancestor."""
-        return self._nearest(path, self.values)
+        return self._find_nearest(path, self.values)
 
     def part(self, path: KeyPath) -> Source:
         """Return the mapping at ``path`` as a separate :class:`Source`, with key paths relative to it."""
@@ -52,7 +52,7 @@ class Source:
         )
         return Source(data, keys, {(): self.value(path), **values})
 
-    def _nearest(self, path: KeyPath, places: dict[KeyPath, Position]) -> Position:
+    def _find_nearest(self, path: KeyPath, places: dict[KeyPath, Position]) -> Position:
         for length in range(len(path), -1, -1):
             place = places.get(path[:length])
             if place is not None:
@@ -75,7 +75,7 @@ def index_values(data: Any, path: KeyPath = ()) -> dict[KeyPath, Any]:
     return values
 
 
-def rejected(position: Position, message: str) -> ScenarioProblems:
+def create_error(position: Position, message: str) -> ScenarioProblems:
     """Return an exception for a single fatal problem."""
     return ScenarioProblems([Problem(position, message)])
 
@@ -101,30 +101,34 @@ class Walk:
         position = mark(self.name, node.start_mark)
         self._spend(position)
         if any(node is outer for outer in self._open):
-            raise rejected(position, "an alias (*name) contains itself")
+            raise create_error(position, "an alias (*name) contains itself")
         self.values[path] = position
         if isinstance(node, ScalarNode):
             self.values[path] = replace(position, text=str(node.value))
-            return self._scalar(node, path, position)
+            return self._convert_scalar(node, path, position)
         if len(self._open) >= 2 * MAX_DEPTH:
-            raise rejected(position, f"aliases (*name) nest deeper than {2 * MAX_DEPTH} levels")
+            raise create_error(position, f"aliases (*name) nest deeper than {2 * MAX_DEPTH} levels")
         if str(node.tag) not in {f"{_TAG}map", f"{_TAG}seq"}:
             self._note(position, f"the tag {node.tag} is not allowed here: leave it out", path)
         self._open.append(node)
         try:
-            return self._sequence(node, path) if isinstance(node, SequenceNode) else self._mapping(node, path)
+            return (
+                self._convert_sequence(node, path)
+                if isinstance(node, SequenceNode)
+                else self._convert_mapping(node, path)
+            )
         finally:
             self._open.pop()
 
-    def _sequence(self, node: SequenceNode, path: KeyPath) -> list[Any]:
+    def _convert_sequence(self, node: SequenceNode, path: KeyPath) -> list[Any]:
         for index, item in enumerate(node.value):
             self.keys[*path, index] = mark(self.name, item.start_mark)
         return [self.plain(item, (*path, index)) for index, item in enumerate(node.value)]
 
-    def _mapping(self, node: Node, path: KeyPath) -> dict[str, Any]:
+    def _convert_mapping(self, node: Node, path: KeyPath) -> dict[str, Any]:
         result: dict[str, Any] = {}
         own: dict[str, Position] = {}
-        for key_node, value_node in self._pairs(node):
+        for key_node, value_node in self._list_pairs(node):
             position = mark(self.name, key_node.start_mark)
             key = str(key_node.value)
             if key in own:
@@ -135,18 +139,18 @@ class Walk:
             own[key] = position
             self.keys[*path, key] = position
             result[key] = self.plain(value_node, (*path, key))
-        for inherited in self._merged(node):
+        for inherited in self._list_merged_nodes(node):
             self._inherit(inherited, path, result)
         return result
 
-    def _pairs(self, node: Node) -> Iterator[tuple[Node, Node]]:
+    def _list_pairs(self, node: Node) -> Iterator[tuple[Node, Node]]:
         for key_node, value_node in node.value:
             if not isinstance(key_node, ScalarNode):
                 self.problems.append(Problem(mark(self.name, key_node.start_mark), "a key must be plain text"))
             elif str(key_node.tag) != f"{_TAG}merge":
                 yield key_node, value_node
 
-    def _merged(self, node: Node) -> Iterator[Node]:
+    def _list_merged_nodes(self, node: Node) -> Iterator[Node]:
         for key_node, value_node in node.value:
             if not isinstance(key_node, ScalarNode) or str(key_node.tag) != f"{_TAG}merge":
                 continue
@@ -158,22 +162,22 @@ class Walk:
 
     def _inherit(self, node: Node, path: KeyPath, result: dict[str, Any]) -> None:
         if any(node is outer for outer in self._open):
-            raise rejected(mark(self.name, node.start_mark), "an alias (*name) contains itself")
+            raise create_error(mark(self.name, node.start_mark), "an alias (*name) contains itself")
         self._spend(mark(self.name, node.start_mark))
         self._open.append(node)
-        for key_node, value_node in self._pairs(node):
+        for key_node, value_node in self._list_pairs(node):
             key = str(key_node.value)
             if key not in result:
                 self.keys[*path, key] = mark(self.name, key_node.start_mark)
                 result[key] = self.plain(value_node, (*path, key))
-        for inherited in self._merged(node):
+        for inherited in self._list_merged_nodes(node):
             self._inherit(inherited, path, result)
         self._open.pop()
 
-    def _scalar(self, node: ScalarNode, path: KeyPath, position: Position) -> Any:
+    def _convert_scalar(self, node: ScalarNode, path: KeyPath, position: Position) -> Any:
         tag = str(node.tag).removeprefix(_TAG)
         try:
-            return _typed(tag, node.value)
+            return _parse_tagged(tag, node.value)
         except ValueError:
             self._note(position, f"{node.value!r} is not of the type !!{tag}", path)
         except KeyError:
@@ -183,13 +187,13 @@ class Walk:
     def _spend(self, position: Position) -> None:
         self._count += 1
         if self._count > MAX_VALUES:
-            raise rejected(position, f"more than {MAX_VALUES} values, aliases (*name) expanded")
+            raise create_error(position, f"more than {MAX_VALUES} values, aliases (*name) expanded")
 
     def _note(self, position: Position, message: str, path: KeyPath) -> None:
         self.problems.append(Problem(position, message, dotted(path)))
 
 
-def _typed(tag: str, text: str) -> Any:
+def _parse_tagged(tag: str, text: str) -> Any:
     if tag in {"str", "timestamp"}:
         return text
     if tag == "null":
@@ -197,13 +201,13 @@ def _typed(tag: str, text: str) -> Any:
     if tag == "bool":
         return text.lower() in {"true", "yes", "on"}
     if tag == "int":
-        return _integer(text)
+        return _parse_integer(text)
     if tag == "float":
         return float(re.sub(r"\.(inf|nan)$", r"\1", text.lower().replace("_", "")))
     raise KeyError(tag)
 
 
-def _integer(text: str) -> int:
+def _parse_integer(text: str) -> int:
     plain = text.replace("_", "").lower()
     base = {"0x": 16, "0o": 8, "0b": 2}.get(plain.lstrip("+-")[:2], 10)
     return int(plain, base)

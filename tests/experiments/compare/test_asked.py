@@ -20,7 +20,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.report.commands.compare import describe_comparison
 from feitian_sim.report.formats.terminal import format_screen
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 
 TIME = "pangu.time_at_risk_s"
 WRITES = "nuwa.writes_per_s"
@@ -32,7 +32,7 @@ def compare(values: Mapping[str, Sequence[float]], labels: Sequence[str] = "ab",
         label: {run: {metric: row[index] for metric, row in values.items()} for run in range(count)}
         for index, label in enumerate(labels)
     }
-    return Comparison(tuple(labels), labels[0], runs, units_of(declared()))
+    return Comparison(tuple(labels), labels[0], runs, units_of(list_declared_metrics()))
 
 
 def compare_under_conditions(values: Mapping[str, Sequence[float]], variants: str = "ab") -> Comparison:

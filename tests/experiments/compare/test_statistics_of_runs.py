@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import estimates, units_of
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.metrics import list_declared_metrics
 
 WRITTEN = "pangu.repaired_bytes"
 TIME = "pangu.time_at_risk_s"
@@ -117,7 +117,7 @@ def compare_times(**times_s: Sequence[float]) -> Comparison:
     records = [
         (label, create_record(run, {TIME: time_s})) for label, own in times_s.items() for run, time_s in enumerate(own)
     ]
-    return replace(comparison_of(records, list(times_s), "a", units_of(declared())), objective=TIME)
+    return replace(comparison_of(records, list(times_s), "a", units_of(list_declared_metrics())), objective=TIME)
 
 
 @pytest.mark.slow

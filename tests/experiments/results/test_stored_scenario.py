@@ -18,7 +18,7 @@ from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.studies.study import Point, study_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.resolved import compute_overrides
 from tests.support.paths import TEST_DATA
 from tests.tools.digests import from_resolved
 
@@ -152,7 +152,7 @@ def test_a_workload_that_its_keys_replace_gets_a_warning() -> None:
 def test_a_variant_follows_from_the_resolved_text_and_its_settings(setting: str) -> None:
     common = (_KINDS, "pangu.redundancy=replicas-2")
     base, variant = _case(*common), _case(*common, setting)
-    again = load_text(base.resolved_yaml(), overrides=resolved_overrides(base.resolved_data(), variant.scenario))
+    again = load_text(base.resolved_yaml(), overrides=compute_overrides(base.resolved_data(), variant.scenario))
     assert (again.scenario, again.config_hash) == (variant.scenario, variant.config_hash)
 
 

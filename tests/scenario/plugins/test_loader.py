@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.plugins.loader import blamed, instance_of, is_reference, load_class
+from feitian_sim.scenario.plugins.loader import blame_user_code, instance_of, is_reference, load_class
 
 HERE = Position("s.yaml", 3, 14)
 POLICY = """\
@@ -82,10 +82,10 @@ def test_what_raises_later_is_blamed_on_its_line(folder: Path) -> None:
     own = load_class("mine.py:MostFree", folder, HERE)
     with pytest.raises(ZeroDivisionError) as caught:
         own.made().place()
-    problems = blamed(caught.value, (own,))
+    problems = blame_user_code(caught.value, (own,))
     assert problems is not None
     assert str(problems).startswith(f"{folder / 'mine.py'}:15:1: ZeroDivisionError: division by zero (in place)")
-    assert blamed(ValueError("ours"), (own,)) is None
+    assert blame_user_code(ValueError("ours"), (own,)) is None
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.pangu.loads.batched.request_hardware import demands
-from feitian_sim.scenario.lint.batched_limits import left_out, simulated_loads
+from feitian_sim.scenario.lint.batched_limits import describe_omissions, select_simulated_loads
 from feitian_sim.scenario.model import Scenario
 from tests.tools.accuracy.repair_latency import WITH_CLASSES
 from tests.tools.accuracy.sections import loads_of, pangu_of
@@ -67,7 +67,7 @@ def models_of(scenario: Scenario) -> tuple[Settings, ...]:
     if (
         pangu is None
         or pangu.dataset is None
-        or left_out(scenario, is_alone=True)
+        or describe_omissions(scenario, is_alone=True)
         or chunk_count(pangu) > _MAX_EXPLICIT_CHUNKS
     ):
         return ((),)
@@ -102,7 +102,7 @@ def _windows(scenario: Scenario) -> tuple[Settings, Settings] | None:
     # Windows serve long runs: about a third of the requests of a run that is 20 times as long are simulated.
     start_ns = min(load.start for load in scenario.load)
     duration_ns = start_ns + 20 * (scenario.duration - start_ns)
-    rates = demands(simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster))
+    rates = demands(select_simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster))
     requests = sum(demand.rate for demand in rates) * (duration_ns - start_ns) / 1e9
     longer = (*BATCHED, f"duration={duration_ns}ns", f"sample_every={duration_ns // 20}ns")
     return (*longer, f"pangu.request_budget={10**9}"), (*longer, f"pangu.request_budget={max(1000, int(requests / 3))}")
@@ -148,7 +148,7 @@ def runs_batched(trial: Trial) -> bool:
     if (variants := _batched_platform(trial.scenario)) is None:
         return False
     try:
-        return not left_out(trial.run(variants[1]).loaded.scenario)
+        return not describe_omissions(trial.run(variants[1]).loaded.scenario)
     except ScenarioError:
         return False
 

@@ -25,7 +25,7 @@ from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 from feitian_sim.scenario import build
-from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.requests import is_load_withheld
@@ -143,7 +143,7 @@ class Run:
         if not len(periods_s):
             return
         yield ("repair time", "pangu.restore_after_detection_s"), float(np.diff(periods_s).sum())
-        for name, load in simulated_loads(self.loaded.scenario).items():
+        for name, load in select_simulated_loads(self.loaded.scenario).items():
             active_s = periods_s.clip(load.start / SECOND, (load.stop or math.inf) / SECOND)
             if span_s := float(np.diff(active_s).sum()):
                 ended = with_bins(tables, active_s.ravel()).settled("pangu.operation", load=name, ok=True)
@@ -153,7 +153,7 @@ class Run:
     def _measure_latency_in_repair(self) -> Iterator[tuple[tuple[str, str], float]]:
         """Yield the percentiles of ``pangu.repair_read_latency_s`` and its twin for writes, for each load by itself."""
         repairs = RepairRequests(self.result.tables)
-        for name, load in simulated_loads(self.loaded.scenario).items() if len(repairs.periods_s) else ():
+        for name, load in select_simulated_loads(self.loaded.scenario).items() if len(repairs.periods_s) else ():
             latencies = request_latencies(
                 repairs.tables, "pangu.operation", load.kind, is_included=repairs.is_included, op=load.kind, load=name
             )

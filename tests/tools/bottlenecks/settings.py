@@ -11,7 +11,7 @@ from typing import Any
 from feitian_sim.kernel.units import format_size, parse_size
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario.load import Loaded, load_text
-from feitian_sim.scenario.resolved import resolved_data
+from feitian_sim.scenario.resolved import dump_data
 from feitian_sim.scenario.source.overrides import key_path
 
 Node = dict[str, Any]
@@ -29,7 +29,7 @@ def load_data(scenario: Node) -> Loaded:
 def find_values(scenario: Node, key: str) -> dict[str, Any]:
     """Return the stated or default values of ``key`` by full key. A list without an index stands for all its items."""
     path = key_path(key) or ()
-    return dict(_walk(scenario, path, ())) or dict(_walk(resolved_data(load_data(scenario).scenario), path, ()))
+    return dict(_walk(scenario, path, ())) or dict(_walk(dump_data(load_data(scenario).scenario), path, ()))
 
 
 def _walk(node: Any, rest: KeyPath, path: KeyPath) -> Iterator[tuple[str, Any]]:

@@ -23,7 +23,7 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.invariants import list_invariant_ids
 from feitian_sim.scenario.lint.batched_limits import list_simulated_faults
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -237,7 +237,9 @@ def settled(case: Case) -> Case:
             pass
         break
     if "check" in scenario and any(_is_beyond_assumptions(fault) for fault in scenario.get("faults", ())):
-        scenario["check"]["invariants"] = [name for name in known_ids() if name.rstrip("0123456789") in _UNCONDITIONAL]
+        scenario["check"]["invariants"] = [
+            name for name in list_invariant_ids() if name.rstrip("0123456789") in _UNCONDITIONAL
+        ]
     return replace(case, scenario=scenario, options=())
 
 

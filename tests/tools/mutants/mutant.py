@@ -16,7 +16,7 @@ from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.scenario import load
-from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.invariants import list_invariant_ids
 
 Patch = pytest.MonkeyPatch
 Hit = Callable[[], None]
@@ -126,7 +126,7 @@ def hunted(
     A seed that fails without the bug as well counts for nothing. ``settings`` replace those that the seeds draw.
     """
     generator, started_s = generator_of(mutant), time.process_time()
-    watched = generator.check.invariants or known_ids()
+    watched = generator.check.invariants or list_invariant_ids()
     evaluating = tuple(invariant for invariant in watched if invariant not in without) if without else None
     hits, innocent = 0, 0
     for seed in range(first, first + maximum):

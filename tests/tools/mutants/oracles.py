@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from feitian_sim.experiments.check.run_trial import UNHANDLED
-from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.invariants import list_invariant_ids
 from tests.tools.mutants.row import Row
 
 
 def format_finder(rows: Sequence[Row]) -> Iterator[str]:
     """For each invariant the bugs that it is the first to find from every beginning, and those that nobody else finds."""
     yield "invariant    first to find, from every beginning (with --ablate, * marks a bug that no other invariant finds)"
-    for oracle in (*known_ids(), UNHANDLED):
+    for oracle in (*list_invariant_ids(), UNHANDLED):
         found = [_word(row, oracle) for row in rows if row.caught and row.by == {oracle: row.restarts}]
         if found:
             yield f"{oracle:13}{', '.join(found)}"
@@ -29,7 +29,7 @@ def format_idle(rows: Sequence[Row], justified: Mapping[str, str]) -> Iterator[s
 def idle(rows: Sequence[Row]) -> tuple[str, ...]:
     """Invariants that were the first finder of no bug from every beginning."""
     busy = {oracle: None for row in rows if row.caught for oracle in row.by if row.by == {oracle: row.restarts}}
-    return tuple(oracle for oracle in known_ids() if oracle not in busy)
+    return tuple(oracle for oracle in list_invariant_ids() if oracle not in busy)
 
 
 def unjustified(rows: Sequence[Row], justified: Mapping[str, str]) -> tuple[str, ...]:

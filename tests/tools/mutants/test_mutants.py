@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.invariants import list_invariant_ids
 from tests.tools.mutants.first_try import format_first_try
 from tests.tools.mutants.known_seeds import KNOWN_SEEDS, hunt_from_known_seed, run_known_trial
 from tests.tools.mutants.mutant import Mutant, planted, shrunk
@@ -104,12 +104,12 @@ def test_an_invariant_that_is_first_to_find_nothing_must_say_why_it_is_there():
     assert list(format_finder(rows))[1:] == ["NW1          A*, B (else NW8 in 3)"]
     assert "NW5" in idle(rows)
     assert "NW1" not in idle(rows)
-    assert unjustified(rows, dict.fromkeys(known_ids(), "why")) == ()
+    assert unjustified(rows, dict.fromkeys(list_invariant_ids(), "why")) == ()
     assert "NW5" in unjustified(rows, {})
 
 
 def test_only_what_there_is_is_justified():
-    assert set(JUSTIFIED) <= set(known_ids())
+    assert set(JUSTIFIED) <= set(list_invariant_ids())
 
 
 def test_every_bug_still_fits_the_code_that_it_edits():
