@@ -347,7 +347,7 @@ def _check_and_load(
             problems += errors_of(partial_scenario) if lint else metrics_are_known(partial_scenario)
         problems += [*wrong, *check_components(partial_scenario), *_forbidden_files(partial_scenario, base_dir, folders)]
         problems += find_unbatched(partial_scenario.scenario, own) if partial_scenario.scenario.is_batched else []
-        unchecked = own_parts.unchecked(partial_scenario, own)
+        unchecked = own_parts.note_unchecked_classes(partial_scenario, own)
         if lint and not problems:
             problems += axes_are_valid(partial_scenario)
     if problems or partial_scenario is None:

@@ -110,13 +110,13 @@ def test_weights_change_neither_repair_times_nor_the_order_of_policies(
 def run_small(monkeypatch: pytest.MonkeyPatch, scenario: Loaded) -> tuple[BatchedCell, int, dict[str, float]]:
     """Run a scenario, and return its cell, the rows that it began with, and its metrics."""
     started = []
-    observe = BatchedRuns.observed
+    observe = BatchedRuns.start_observed
 
     def note_cell(runs: BatchedRuns) -> BatchedCell:
         started.append((observe(runs), len(runs.layout.table)))
         return started[-1][0]
 
-    monkeypatch.setattr(BatchedRuns, "observed", note_cell)
+    monkeypatch.setattr(BatchedRuns, "start_observed", note_cell)
     metrics = build(scenario).run().metrics
     return *started[-1], metrics
 
