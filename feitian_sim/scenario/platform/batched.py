@@ -127,7 +127,8 @@ class BatchedRuns:
     tables that will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be
     placed or does not fit in memory.
 
-    With ``datacenter``, the layout is for its run (:meth:`start_observed`): it is surveyed, and follows ``pangu.share_layout``.
+    With ``datacenter``, the layout is for its run (:meth:`start_observed`): it is surveyed, and follows
+    ``pangu.share_layout``.
     ``is_assessed``: whether it is for ``feitian durability``, whose default table is smaller.
     """
 
@@ -299,7 +300,7 @@ class BatchedRuns:
             )
 
     def find_shortfalls(self, tables: Tables) -> Iterator[Shortfall]:
-        """Check the :meth:`start_observed` run at its end, and yield where its rows or its requests do not support a metric."""
+        """Check the observed run at its end, and yield where its rows or its requests do not support a metric."""
         shortfalls = list(self._capacity_check.find_shortfalls(has_weighted_rows=self.layout.weight > 1))
         shortfalls += find_row_shortfalls(self._lanes)
         shortfalls += find_fill_shortfalls(self.layout)
