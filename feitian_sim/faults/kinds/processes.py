@@ -17,13 +17,13 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import Daemon
 from feitian_sim.hardware.disk.disk import SyncPoint
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner, Stream, written
+from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
 class ProcessFault(Fault):
     """Base class for faults that target the processes of a role, its leader or its followers."""
 
     unit: ClassVar[Unit] = "role"
-    loses_replicas: ClassVar[bool] = True
 
     @model_validator(mode="after")
     def _names_a_process(self) -> Self:
@@ -48,7 +48,7 @@ class ProcessFault(Fault):
         return "" if process is not None and process.alive else "the process does not run"
 
 
-def _process(context: FaultContext, name: str) -> Daemon:
+def _get_process(context: FaultContext, name: str) -> Daemon:
     process = context.process(name)
     assert process is not None, f"there is no process {name}"
     return process
@@ -72,6 +72,12 @@ def _is_any_before(times_ns: list[int], end_ns: float) -> bool:
 class ProcessKill(ProcessFault):
     """A process dies; its machine stays up, so peers notice at once (connection reset)."""
 
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_local=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-kill"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     restart_after: DurationDistribution | None = Field(
@@ -85,7 +91,7 @@ class ProcessKill(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process. It restarts when its machine reboots or when the last fault on the process ends."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         context.holds.take("process", target)
         process.kill()
 
@@ -103,13 +109,19 @@ class ProcessPause(ProcessFault):
     ``kuafu.proxy`` holds all messages from and to the processes of its machine.
     """
 
+    traits = FaultTraits(
+        data_effect=DataEffect.OUTAGE,
+        loses_replicas=True,
+        is_local=True,
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-pause"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Pause the process. It resumes when its last pause ends; if it died meanwhile, it stays as it is."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         incarnation = process.incarnation
 
         def resume() -> None:
@@ -128,6 +140,12 @@ class ProcessCrashAt(ProcessFault):
     """
 
     finishes: ClassVar[bool] = True
+    traits = FaultTraits(
+        data_effect=DataEffect.UNMODELLED_DELAY,
+        loses_replicas=True,
+        is_local=True,
+        includes=("process-kill",),
+    )
     kind: Literal["process-crash-at"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
@@ -146,7 +164,7 @@ class ProcessCrashAt(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process or its machine at the chosen disk sync, and restart it after ``restart_after``."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         machine, watched = process.machine, process.owner
         left = [self.count]
         finish = context.finish
@@ -154,7 +172,7 @@ class ProcessCrashAt(ProcessFault):
         what = "machine" if self.machine else "process"
         name = machine.name if self.machine else target
 
-        def synced(point: SyncPoint, owner: Owner) -> None:
+        def on_sync(point: SyncPoint, owner: Owner) -> None:
             if point != self.point or watched not in (owner, owner.whole):
                 return
             left[0] -= 1
@@ -178,19 +196,19 @@ class ProcessCrashAt(ProcessFault):
 
         def stop() -> None:
             for watches in process.list_sync_watches():
-                if synced in watches:
-                    watches.remove(synced)
+                if on_sync in watches:
+                    watches.remove(on_sync)
 
         for watches in process.list_sync_watches():
-            watches.append(synced)
+            watches.append(on_sync)
         return stop
 
 
 class ProcessReplyLoss(ProcessFault):
     """A process executes requests, but its replies are lost: each caller gets a connection reset and may retry."""
 
-    loses_replicas: ClassVar[bool] = False
     intercepts_replies: ClassVar[bool] = True
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-reply-loss"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     duration: DurationDistribution | None = Field(
@@ -200,7 +218,7 @@ class ProcessReplyLoss(ProcessFault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Lose the replies of the process and of those that run under it, also after restarts."""
         assert context.kuafu is not None, "replies are lost in a run without RPC"
-        context.kuafu.losing_replies.append(process := _process(context, target))
+        context.kuafu.losing_replies.append(process := _get_process(context, target))
         process.machine.announce()
         lost_replies = context.kuafu.lost_replies
         context.expect_increase(target, "the process sent no reply while it lasted", lambda: lost_replies[process.name])
@@ -213,7 +231,7 @@ class ProcessSlow(ProcessFault):
     Other processes on the machine run at normal speed, but may wait longer for a free CPU core.
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-slow"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
@@ -225,7 +243,7 @@ class ProcessSlow(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow the process down by ``factor``, on top of any slowdown of its machine."""
-        return context.slow_down(_process(context, target), target, self.factor)
+        return context.slow_down(_get_process(context, target), target, self.factor)
 
 
 class ProcessRunaway(ProcessFault):
@@ -234,7 +252,7 @@ class ProcessRunaway(ProcessFault):
     Its normal work continues, and shares the remaining CPU cores with the machine's other processes.
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["process-runaway"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     cores: int = Field(
@@ -257,7 +275,7 @@ class ProcessRunaway(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Occupy ``cores`` CPU cores, in addition to those occupied by other runaway faults."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         process.runaway_cores += self.cores
 
         def end() -> None:
@@ -272,7 +290,7 @@ class MemoryLeak(ProcessFault):
     When the machine's memory is full, its operating system kills the process that uses the most (OOM kill).
     """
 
-    loses_replicas: ClassVar[bool] = False
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["memory-leak"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     leak_rate: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
@@ -289,7 +307,7 @@ class MemoryLeak(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Start leaking memory at ``leak_rate``, in addition to any other leaks."""
-        return _process(context, target).leak(self.leak_rate // 8)
+        return _get_process(context, target).leak(self.leak_rate // 8)
 
 
 class ProcessRestartStorm(ProcessFault):
@@ -299,6 +317,13 @@ class ProcessRestartStorm(ProcessFault):
     from then on, if it runs at that moment. At the end it is started at once, if it is down.
     """
 
+    traits = FaultTraits(
+        data_effect=DataEffect.DELAY,
+        loses_replicas=True,
+        is_local=True,
+        includes=("process-kill",),
+        batched=Batched.PANGU,
+    )
     kind: Literal["process-restart-storm"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     interval: Duration = Field(
@@ -311,7 +336,7 @@ class ProcessRestartStorm(ProcessFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill the process every ``interval``; its supervisor restarts it unless another fault keeps it down."""
-        process = _process(context, target)
+        process = _get_process(context, target)
         lasts = [True]
 
         def kill() -> None:

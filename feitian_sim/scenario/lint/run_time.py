@@ -13,7 +13,7 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.runtime.subsystem import resolve_reference
-from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
+from feitian_sim.scenario.lint.batched_limits import describe_omissions, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
@@ -82,7 +82,7 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
     # The commands that a controller needs are known only when it runs.
     if any(getattr(fault, "when", None) for fault in scenario.faults) or any(map(is_controller, scenario.load)):
         return []
-    if "pangu" in sections and left_out(scenario.model_copy(update=faster)):
+    if "pangu" in sections and describe_omissions(scenario.model_copy(update=faster)):
         return []
     if "fuxi" in sections and any(resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
         return []
