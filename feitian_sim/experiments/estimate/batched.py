@@ -10,14 +10,13 @@ from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, injections, piece_count
+from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, estimate_injections, piece_count
 from feitian_sim.scenario.roles import roles
 
 #: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.
 _COPYING_S = 86_400.0
-#: Faults that cut servers off without stopping them.
-_CUTS = ("link-loss", "switch-loss")
 
 
 def estimate_batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
@@ -60,17 +59,18 @@ def _times(fault: Any, duration_s: float) -> float:
     span_s = max(0.0, min(duration_s, (fault.until or duration_s * SECOND) / SECOND) - fault.start / SECOND)
     lifetime = fault.distribution
     if lifetime is None or span_s * SECOND > lifetime.compute_mean():
-        return injections(fault, span_s)
+        return estimate_injections(fault, span_s)
     # The cumulative hazard over the run.
     before, after = (lifetime.share_below(fault.age + time_s * SECOND) for time_s in (0, span_s))
-    return min(log1p(-before) - log1p(-after), 1 + injections(fault, span_s))
+    return min(log1p(-before) - log1p(-after), 1 + estimate_injections(fault, span_s))
 
 
 def _estimate_copied_ratio(fault: Any, scenario: Scenario) -> float:
     """Return the fraction of a fault's occurrences that last long enough to trigger re-replication."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     duration = getattr(fault, "duration", None)
-    if not fault.loses_replicas and fault.kind not in _CUTS:
+    cuts_servers_off = fault.traits.data_effect is DataEffect.OUTAGE and fault.unit in ("link", "switch")
+    if not fault.traits.loses_replicas and not cuts_servers_off:
         return 0.0
     if duration is None:
         return 1.0

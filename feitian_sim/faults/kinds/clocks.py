@@ -19,6 +19,7 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import TRUE_RATE_PPB, MachineClock
 from feitian_sim.kernel import Duration, DurationDistribution, Timer
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 
 _WHOSE = "Whose clock: machine, rack, power_domain, role, leader or follower."
 #: The wall reading, which may be set; the monotonic one, by which durations are measured; or both.
@@ -31,6 +32,7 @@ class ClockSkew(Fault):
     """A machine's wall clock is off by a constant while the fault lasts; durations are measured correctly."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-skew"]
     target: Target = Field(description=_WHOSE)
     offset: Annotated[Duration, Gt(0), DRAWN] = Field(
@@ -41,7 +43,7 @@ class ClockSkew(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Shift the wall clock by the offset; shift it back at the end."""
-        clock = _clock(context, target)
+        clock = _get_clock(context, target)
         offset_ns = self.offset if self.direction == "ahead" else -self.offset
         clock.step_wall(offset_ns)
         return partial(clock.step_wall, -offset_ns)
@@ -51,6 +53,7 @@ class ClockStep(Fault):
     """A machine's wall clock is stepped once, as by an operator or a time server; the fault ends at once."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-step"]
     target: Target = Field(description=_WHOSE)
     by: Duration = Field(gt=0, description="How far the wall clock jumps, in time units: 1s.")
@@ -58,7 +61,7 @@ class ClockStep(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Step the wall clock permanently."""
-        _clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
+        _get_clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
 
 
 class ClockDrift(Fault):
@@ -68,6 +71,7 @@ class ClockDrift(Fault):
     """
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-drift"]
     target: Target = Field(description=_WHOSE)
     ppm: Annotated[int, Ge(-_MAX_PPM), Le(_MAX_PPM), DRAWN] = Field(
@@ -85,8 +89,8 @@ class ClockDrift(Fault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Change the rate of the selected clocks, and restore it when the fault ends."""
         removes: list[tuple[str, Undo]] = []
-        for reading in _readings(self.which):
-            removes.append((reading, context.clock_drifts.add(_key(reading, target), self.ppm)))
+        for reading in _list_readings(self.which):
+            removes.append((reading, context.clock_drifts.add(_name_reading(reading, target), self.ppm)))
             _settle(context, reading, target)
 
         def end() -> None:
@@ -101,6 +105,7 @@ class ClockStrobe(Fault):
     """The wall clock jumps back and forth between the right and a wrong time; it is right at the end."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-strobe"]
     target: Target = Field(description=_WHOSE)
     by: Duration = Field(gt=0, description="How far the wall clock jumps forwards and back again, in time units: 200ms.")
@@ -114,7 +119,7 @@ class ClockStrobe(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Toggle the wall clock between the wrong and the correct time each interval; correct it at the end."""
-        return _Strobing(context, self, _clock(context, target)).stop
+        return _Strobing(context, self, _get_clock(context, target)).stop
 
 
 class _Strobing:
@@ -144,6 +149,7 @@ class ClockFreeze(Fault):
     """A clock stops, like that of a paused virtual machine that is not informed of the pause."""
 
     unit: ClassVar[Unit] = "machine"
+    traits = FaultTraits(data_effect=DataEffect.NONE, is_local=True)
     kind: Literal["clock-freeze"]
     target: Target = Field(description=_WHOSE)
     which: Which = Field(default="both", description="Which reading: wall, monotonic or both; default both.")
@@ -155,35 +161,35 @@ class ClockFreeze(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Freeze the clocks until the last freeze fault ends; that fault decides whether they jump ahead."""
-        for reading in _readings(self.which):
-            if context.holds.take("clock", _key(reading, target)):
-                context.clocks_stood_ns[_key(reading, target)] = context.sim.now
+        for reading in _list_readings(self.which):
+            if context.holds.take("clock", _name_reading(reading, target)):
+                context.clocks_stood_ns[_name_reading(reading, target)] = context.sim.now
                 _settle(context, reading, target)
 
         def end() -> None:
-            for reading in _readings(self.which):
-                if context.holds.release("clock", _key(reading, target)):
-                    stood_ns = context.sim.now - context.clocks_stood_ns.pop(_key(reading, target))
+            for reading in _list_readings(self.which):
+                if context.holds.release("clock", _name_reading(reading, target)):
+                    stood_ns = context.sim.now - context.clocks_stood_ns.pop(_name_reading(reading, target))
                     _settle(context, reading, target, stood_ns if self.then == "jumps" else 0)
 
         return end
 
 
-def _clock(context: FaultContext, target: str) -> MachineClock:
+def _get_clock(context: FaultContext, target: str) -> MachineClock:
     return context.datacenter.machine(target).clock
 
 
-def _readings(which: Which) -> tuple[str, ...]:
+def _list_readings(which: Which) -> tuple[str, ...]:
     return ("wall", "monotonic") if which == "both" else (which,)
 
 
-def _key(reading: str, target: str) -> str:
+def _name_reading(reading: str, target: str) -> str:
     return f"{target} {reading}"
 
 
 def _settle(context: FaultContext, reading: str, target: str, jump_ns: int = 0) -> None:
     """Set a clock's rate from the faults that are active on it, and advance it by ``jump_ns``."""
-    key, clock = _key(reading, target), _clock(context, target)
+    key, clock = _name_reading(reading, target), _get_clock(context, target)
     drifts = context.clock_drifts.of(key)
     rate_ppb = TRUE_RATE_PPB + _PPB_PER_PPM * (drifts[-1] if drifts else 0)
     if key in context.clocks_stood_ns:
