@@ -102,7 +102,9 @@ def _windows(scenario: Scenario) -> tuple[Settings, Settings] | None:
     # Windows serve long runs: about a third of the requests of a run that is 20 times as long are simulated.
     start_ns = min(load.start for load in scenario.load)
     duration_ns = start_ns + 20 * (scenario.duration - start_ns)
-    rates = list_demands(select_simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster))
+    rates = list_demands(
+        select_simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster)
+    )
     requests = sum(demand.rate for demand in rates) * (duration_ns - start_ns) / 1e9
     longer = (*BATCHED, f"duration={duration_ns}ns", f"sample_every={duration_ns // 20}ns")
     return (*longer, f"pangu.request_budget={10**9}"), (*longer, f"pangu.request_budget={max(1000, int(requests / 3))}")
