@@ -64,7 +64,7 @@ def exclusive() -> Iterator[None]:
 
 
 @contextmanager
-def released() -> Iterator[None]:
+def release_temporarily() -> Iterator[None]:
     """Let other threads have the lock while this one waits for workers, which may be threads of this process."""
     if not _lock.is_owned:
         yield

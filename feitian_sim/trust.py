@@ -5,7 +5,7 @@ The level is set by the caller for a block of code, and enforced where a scenari
 ``scenario.extends``. The ``feitian`` command starts from ``Trust.NONE``. In Python the default is ``Trust.NAMED``; to
 replay a results folder that names code::
 
-    with trusting(Trust.ALL):
+    with use_trust(Trust.ALL):
         verify("results/mine-1a2b3c4d")
 
 This module imports only the standard library, so that ``feitian --help`` stays fast.
@@ -48,7 +48,7 @@ def trust_level() -> Trust:
 
 
 @contextmanager
-def trusting(level: Trust) -> Iterator[None]:
+def use_trust(level: Trust) -> Iterator[None]:
     """Set the trust level for a ``with`` block or, as a decorator, for a function."""
     token = _level.set(level)
     try:
@@ -58,14 +58,14 @@ def trusting(level: Trust) -> Iterator[None]:
 
 
 @contextmanager
-def replaying() -> Iterator[None]:
+def use_replay_trust() -> Iterator[None]:
     """Context manager or decorator for replaying saved results: lowers trust to ``NONE`` unless it is ``ALL``."""
-    with trusting(Trust.ALL if trust_level() is Trust.ALL else Trust.NONE):
+    with use_trust(Trust.ALL if trust_level() is Trust.ALL else Trust.NONE):
         yield
 
 
 @contextmanager
-def announcing() -> Iterator[None]:
+def enable_announcements() -> Iterator[None]:
     """Context manager or decorator that prints each scenario code file's path once on stderr before it runs."""
     token = _announced.set(set())
     try:
@@ -75,7 +75,7 @@ def announcing() -> Iterator[None]:
 
 
 def announce(files: Iterable[Path]) -> None:
-    """Print the paths of files about to be executed. Outside :func:`announcing`, ``files`` is not even iterated."""
+    """Print the paths of files about to run. Iterates ``files`` only within :func:`enable_announcements`."""
     announced = _announced.get()
     if announced is None:
         return

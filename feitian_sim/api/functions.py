@@ -63,7 +63,7 @@ from feitian_sim.scenario.plugins.session_classes import SessionClasses
 from feitian_sim.scenario.source.fragments import VARIANT
 from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.trust import Trust, announcing, trust_level, trusting
+from feitian_sim.trust import Trust, enable_announcements, trust_level, use_trust
 
 AnyResults = Results | ComparisonResults | DesignResults | DurabilityResults | SensitivityResults
 _R = TypeVar("_R", bound=AnyResults)
@@ -419,7 +419,7 @@ def resume(
     A study with your own code, or with files outside its folder, needs ``trust=True``.
     """
     execution = _execution(locals())
-    with trusting(Trust.ALL if trust else trust_level()), announcing():
+    with use_trust(Trust.ALL if trust else trust_level()), enable_announcements():
         return load(_warn(kinds.resume(Path(directory), execution), stacklevel=4).directory)
 
 
@@ -559,7 +559,7 @@ def _get_directory(results: Results | ComparisonResults | PathLike) -> Path:
 def _allow_repetition(results: Results | ComparisonResults | PathLike, *, trust: bool) -> Iterator[None]:
     """Provide the trust level, and the classes of this session, that repeating a run of ``results`` needs."""
     classes = results.session_classes if isinstance(results, Results | ComparisonResults) else None
-    with trusting(Trust.ALL if trust else trust_level()), announcing(), (classes or SessionClasses()).active():
+    with use_trust(Trust.ALL if trust else trust_level()), enable_announcements(), (classes or SessionClasses()).active():
         try:
             yield
         except ScenarioError as error:

@@ -24,7 +24,7 @@ from feitian_sim.kernel.problem import DICT_NAME
 from feitian_sim.scenario.plugins.session_classes import PREFIX, SessionClasses
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH
-from feitian_sim.trust import announcing
+from feitian_sim.trust import enable_announcements
 
 PathLike: TypeAlias = str | os.PathLike[str]
 ScenarioLike: TypeAlias = PathLike | Mapping[str, Any]
@@ -64,7 +64,7 @@ class Call:
                 f"{name} exists only in this process, but jobs={jobs}: pass jobs=1, or save the class in a file beside "
                 f"the scenario and name it as 'file.py:{name}'"
             )
-        with announcing(), self.classes.active():
+        with enable_announcements(), self.classes.active():
             yield
 
     def plain(self, value: Any, key: str, depth: int = 0) -> Any:

@@ -117,7 +117,7 @@ class CredentialIssuer:
         self._credentials: dict[str, Credential] = {}
         self._policies: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {}
         #: The current signing key, and all verification keys.
-        self.signing = self.signing_key(0)
+        self.signing = self.get_signing_key(0)
         #: Valid signatures are known here, so those that the cell made itself need no verification.
         self.signatures = Signatures()
         self.keyring = Keyring((SigningKey(self.signing.key_id, self.signing.public, 0),))
@@ -125,7 +125,7 @@ class CredentialIssuer:
         if sim.facts.wants(KeyBootstrapped):
             sim.emit(KeyBootstrapped(self.signing.key_id))
 
-    def signing_key(self, number: int) -> KeyPair:
+    def get_signing_key(self, number: int) -> KeyPair:
         """Return Zhongkui's signing key with the given sequence number."""
         return self.key_of(f"zhongkui#{number}")
 

@@ -119,7 +119,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             call.fail(f"{subject} is barred")
             return
         epoch = state.revocations.min_epoch(subject)
-        key = self._issuing.signing_key(len(state.keyring.keys) - 1)
+        key = self._issuing.get_signing_key(len(state.keyring.keys) - 1)
         capability = self._issuing.renew(subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
         # A standby gets a new key no later than a capability signed with it. If this server died before its push arrived,
@@ -153,7 +153,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self.client.read("get", STATE_PATH, read, fresh=True)
 
     def _rotate(self, state: AuthorityState, call: IncomingCall) -> None:
-        key = self._issuing.signing_key(len(state.keyring.keys))
+        key = self._issuing.get_signing_key(len(state.keyring.keys))
         after = state.with_new_key(key.key_id, key.public, self._sim.now, self._config.overlap)
         if self._sim.facts.wants(KeyProposed):
             before = state.keyring.present.key_id

@@ -10,7 +10,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import counted, print_json, print_table
+from feitian_sim.cli.output import format_count, print_json, print_table
 from feitian_sim.cli.progress import progress_listener, show_step
 
 if TYPE_CHECKING:
@@ -161,10 +161,8 @@ def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
         _print_coverage(coverage)
     if len(results) > 1:
         failed = ", ".join(str(checked.generator.loaded.path) for checked in results if checked.failed)
-        click.echo(
-            f"\n{counted(len(results), 'check')}, {counted(sum(checked.found.seeds for checked in results), 'seed')}; "
-            f"failed: {failed or 'none'}"
-        )
+        seeds_text = format_count(sum(checked.found.seeds for checked in results), "seed")
+        click.echo(f"\n{format_count(len(results), 'check')}, {seeds_text}; failed: {failed or 'none'}")
 
 
 def _print_coverage(coverage: Coverage) -> None:
@@ -226,13 +224,13 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
         click.echo(f"{'always excused' if found.excuses_of(name) else 'never evaluated'}: {name}: {claim}")
         click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
     for name, uses in sorted(found.excused.items()):
-        click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {counted(found.seeds, 'seed')}")
+        click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {format_count(found.seeds, 'seed')}")
     if unreached := found.unreached:
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached)}")
     rows = [
         ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
-        ("checks", f"{sum(found.evaluated.values()):,}", f"by {counted(len(found.evaluated), 'invariant')}"),
+        ("checks", f"{sum(found.evaluated.values()):,}", f"by {format_count(len(found.evaluated), 'invariant')}"),
     ]
     if generator.loaded.policies:
         rows.append(("your assertions", "active", "in every seed; not counted among the checks"))
@@ -242,7 +240,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
     rows.append(("behaviours", f"{len(found.behaviours):,}", growth))
     if unevaluated := checked.unevaluated:
         label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
-        rows.append((label, str(len(unevaluated)), f"fails a check of {counted(ENOUGH_SEEDS, 'seed')} or more"))
+        rows.append((label, str(len(unevaluated)), f"fails a check of {format_count(ENOUGH_SEEDS, 'seed')} or more"))
     click.echo("")
     scope = "" if checks_recovery(generator.loaded.scenario, generator.check) else "safety only"
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", scope), rows)

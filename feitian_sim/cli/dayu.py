@@ -17,7 +17,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_footer, print_json, print_table, quantity
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
@@ -40,7 +40,7 @@ def dayu_command(ctx: click.Context) -> None:
     `feitian explain dayu` has its keys: releases, the rollout strategy, and operator commands. apply, rollback and serve
     execute the code that the scenario file names; plan and status do not.
     """
-    ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
+    ctx.with_resource(use_trust(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
 
 
 _of_scenario = options.combine_options(options.overrides, options.data, options.as_json)

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from feitian_sim.cli import options
-from feitian_sim.cli.output import counted, print_json, print_table, quantity
+from feitian_sim.cli.output import format_count, print_json, print_table, quantity
 from feitian_sim.cli.progress import show_step
 
 
@@ -40,7 +40,7 @@ def estimate_command(
     axes = axes_of(loaded, {}) if loaded.scenario.has_axes else {}
     check_overlaps(loaded.scenario, axes)
     points = len(points_of(axes))
-    all_points = f"{counted(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
+    all_points = f"{format_count(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
     print_table(
         ("what", "rough estimate"),
         [

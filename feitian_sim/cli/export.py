@@ -9,7 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.explore import run_and_span
-from feitian_sim.cli.output import counted
+from feitian_sim.cli.output import format_count
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
 
@@ -143,8 +143,8 @@ def perfetto_command(
         return
     slices = ", ".join(f"{category} {count:,}" for category, count in sorted(done.slices.items())) or "none"
     click.echo(
-        f"{counted(done.machines, 'machine')}, {counted(done.flows, 'flow')}, {done.counter_values:,} values of "
-        f"counters; slices: {slices}",
+        f"{format_count(done.machines, 'machine')}, {format_count(done.flows, 'flow')}, {done.counter_values:,} values "
+        f"of counters; slices: {slices}",
         err=True,
     )
     click.echo(shorten_path(done.path))

@@ -13,7 +13,7 @@ import click
 
 from feitian_sim.cli.error_handler import run_and_report_errors
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.trust import Trust, announcing, trusting
+from feitian_sim.trust import Trust, enable_announcements, use_trust
 
 #: The subcommands by purpose, each with its module and its line in ``--help``, so that help imports none of them.
 GROUPS: dict[str, dict[str, tuple[str, str]]] = {
@@ -136,8 +136,8 @@ def feitian(ctx: click.Context, debug: bool) -> None:
     A scenario can name Python code (file.py:Class). Commands that simulate a scenario file execute that code and print
     its files. All others, including lint, show and the commands for results folders, execute it only with --trust.
     """
-    ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
-    ctx.with_resource(announcing())
+    ctx.with_resource(use_trust(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
+    ctx.with_resource(enable_announcements())
 
 
 def _version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 
 Command = Callable[..., Any]
 Decorator = Callable[[Command], Command]
@@ -41,7 +41,7 @@ def trust(text: str = _REPLAY_HELP) -> Decorator:
 def _grant(ctx: click.Context, _: click.Parameter, given: bool) -> None:
     if given and not ctx.resilient_parsing:
         # The root context is closed even if a later option is rejected.
-        ctx.find_root().with_resource(trusting(Trust.ALL))
+        ctx.find_root().with_resource(use_trust(Trust.ALL))
 
 
 def parse_seconds(_: click.Context, option: click.Parameter, text: str | None) -> float | None:

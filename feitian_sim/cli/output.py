@@ -106,8 +106,8 @@ def quantity(value: float | None, unit: str = "") -> str:
     return format_quantity(value, unit)
 
 
-def counted(count: int, noun: str) -> str:
-    """A count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
+def format_count(count: int, noun: str) -> str:
+    """Return a count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
     from feitian_sim.kernel import number_format
 
     return number_format.pluralize(count, noun)

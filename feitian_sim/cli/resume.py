@@ -10,7 +10,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import counted, one_for_json, print_json, print_table, quantity
+from feitian_sim.cli.output import format_count, one_for_json, print_json, print_table, quantity
 from feitian_sim.cli.study import execute
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
@@ -61,7 +61,10 @@ def _print_status(directory: Path, as_json: bool) -> None:
         [
             ("scenario", found.name),
             ("state", found.state),
-            ("finished", f"{found.finished} of {counted(found.runs, 'run')} at {counted(found.points, 'point')}"),
+            (
+                "finished",
+                f"{found.finished} of {format_count(found.runs, 'run')} at {format_count(found.points, 'point')}",
+            ),
             ("failed", str(found.failed)),
             ("CPU time so far", quantity(found.cpu_seconds, "s")),
             ("expected for the other runs", quantity(found.left_cpu_seconds, "s")),

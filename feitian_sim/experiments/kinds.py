@@ -15,7 +15,7 @@ from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.experiments.studies.status import locate_study
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.runtime.subsystem import resolve_reference
-from feitian_sim.trust import replaying
+from feitian_sim.trust import use_replay_trust
 
 #: Where each kind is defined. The report of one study does not import the others.
 KINDS = {
@@ -53,7 +53,7 @@ def read_request(folder: Path, *, use_original: bool) -> StudyRequest:
 
 
 @isolate()
-@replaying()
+@use_replay_trust()
 def resume(directory: str | Path, execution: Execution | None = None) -> StudyResult[Any]:
     """Run the stored request of a results folder again, in that folder, which executes only what is missing.
 

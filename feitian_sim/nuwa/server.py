@@ -148,7 +148,7 @@ class NuwaServer:
         """Whether the server has replayed its log and either follows a leader or is the leader."""
         return self.log is not None and self.log.is_up_to_date
 
-    def held_bytes(self) -> int:
+    def count_state_bytes(self) -> int:
         """Return the memory used by the server's state: the bytes of all values and paths."""
         return self.state.tree.size_bytes
 

@@ -97,7 +97,7 @@ class NuwaCell:
         server.on_doubt = self.elision.doubt
         server.heartbeats_ns = self.servers[0].heartbeats_ns
         daemon = Daemon(server.machine, f"{NUWA_ROLE}-{server.number}", NUWA_ROLE, server.boot, disk=server.disk)
-        daemon.holds = server.held_bytes
+        daemon.holds = server.count_state_bytes
         daemon.serves = server.is_up_to_date
         daemon.export("nuwa.sessions_count", server.count_sessions)
         return daemon

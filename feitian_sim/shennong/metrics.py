@@ -175,7 +175,7 @@ def _cpu_per_machine(tables: Tables) -> float | None:
     return None if spent_s is None or not machines else tables.per_s(spent_s) / machines
 
 
-def _sent_bytes(tables: Tables) -> float | None:
+def _compute_send_rate(tables: Tables) -> float | None:
     sent = tables.growth("shennong.cost", "sent_bytes")
     return None if sent is None else tables.per_s(sent)
 
@@ -294,7 +294,7 @@ METRICS: tuple[Metric, ...] = (
         "shennong.sent_bytes_per_s",
         "B/s",
         "Bytes of the messages with samples, after the warm-up (shennong.cost).",
-        _sent_bytes,
+        _compute_send_rate,
         label="monitoring traffic",
         category="rate",
         better="lower",

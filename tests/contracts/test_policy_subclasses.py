@@ -13,7 +13,7 @@ from feitian_sim.pangu.rebalance import REBALANCERS, rebalancer_from
 from feitian_sim.paxos.quorums import Majority, Quorums
 from feitian_sim.scenario import Loaded, ScenarioProblems, build, load_text
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 
 SCENARIO = """
 name: subclass
@@ -95,7 +95,7 @@ def test_wrappers_have_the_groups_of_their_policy(kind, rebalancer):
 
 def test_lint_neither_executes_an_untrusted_policy_nor_guesses_its_attributes(tmp_path):
     reference = write_subclass(tmp_path, POLICIES["rack-spread"], "raise SystemExit")
-    with trusting(Trust.READ):
+    with use_trust(Trust.READ):
         loaded = load_with(tmp_path, FILLS, f"pangu.placement={reference}")
     assert loaded.create_policy("pangu.placement") is None
     assert not [warning for warning in loaded.warnings if warning.key == "pangu.placement"]

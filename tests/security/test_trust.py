@@ -23,7 +23,7 @@ from feitian_sim.experiments.studies.study import SOURCE, study_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario import build, load
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.opendc import read_opendc
 from tests.support.dayu.tiny_rollout import tiny_rollout
@@ -256,7 +256,7 @@ def test_lint_checks_everything_else(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert invoke(["lint", str(tmp_path / "child.yaml"), "--json"]) == ExitCode.REJECTED
     rows = json.loads(capsys.readouterr().out)["problems"]
     assert [(row["level"], row["line"]) for row in rows] == [("error", 2), ("note", 3), ("note", 4)]
-    with trusting(Trust.READ):
+    with use_trust(Trust.READ):
         parsed = load(scenario)
     with pytest.raises(ScenarioError, match="was not imported"):
         build(parsed)
@@ -282,7 +282,7 @@ def test_a_worker_has_the_trust_level_of_its_parent(tmp_path: Path):
     scenario, marker = with_code(tmp_path)
     study = study_of("sweep", scenario, (), {"pangu.replicas": ("2",)}, None, None, ())
     marker.unlink()
-    with trusting(Trust.NONE):
+    with use_trust(Trust.NONE):
         task = study.tasks(tmp_path)[0]
     assert "pass --trust" in str(run_task(task))
     assert not marker.exists()
@@ -359,12 +359,12 @@ def test_the_second_file_of_an_opendc_trace_is_an_input(traced: Path, tmp_path: 
         TRACED.replace("kind: flows, file: flows.csv", "kind: instance-packing, format: opendc, file: tasks.parquet")
     )
     assert set(load(traced).portable_inputs) == {tasks.name, fragments.name}
-    with trusting(Trust.NONE), pytest.raises(ScenarioError, match=r"fragments\.parquet is outside"):
+    with use_trust(Trust.NONE), pytest.raises(ScenarioError, match=r"fragments\.parquet is outside"):
         next(read_opendc(tasks, TraceAccount()))
 
 
 def test_a_data_folder_needs_no_trust(traced: Path, tmp_path: Path):
     flows = traced.with_name("flows.csv")
-    with trusting(Trust.NONE):
+    with use_trust(Trust.NONE):
         for name in ("flows.csv", str(flows)):
             assert find_data_file(name, tmp_path / "results", [traced.parent]) == flows

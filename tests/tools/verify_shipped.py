@@ -23,7 +23,7 @@ from feitian_sim.cli.verify import verify_command
 from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.scenario.platform.wiring import build
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.stored_results import hash_code
 from tests.tools.digests import path_of, shipped, short_variant
 
@@ -40,7 +40,7 @@ def _verify(name: str) -> tuple[bool, float, str]:
         invoke(["run", str(path_of(name)), *settings, "--no-figures", "-q", "-o", folder])
         code = invoke(["verify", folder, "-q", *trust])
         results = Results(folder)
-        with trusting(Trust.ALL):
+        with use_trust(Trust.ALL):
             is_repeated = build(reload_scenario(results), 0).run().digest == results.digests[0]
         print(f"the resolved scenario gives {'the same' if is_repeated else 'ANOTHER'} digest")
     return code == ExitCode.DONE and is_repeated, process_time() - start_s, output.getvalue()

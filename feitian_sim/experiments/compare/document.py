@@ -10,7 +10,7 @@ from typing import Any
 
 from feitian_sim.experiments.answer.goals import expectation_label
 from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE, describe_sampling, describe_shared_layout
-from feitian_sim.experiments.compare.choice import choose_variant, describe_limits
+from feitian_sim.experiments.compare.choice import choose_variant, list_statistical_caveats
 from feitian_sim.experiments.compare.comparison import Cell, Comparison, Condition
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
@@ -31,7 +31,7 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "question": comparison.question,
         "answer": list(choice.sentences),
         "method": [
-            *describe_limits(comparison),
+            *list_statistical_caveats(comparison),
             *describe_sampling(comparison.means.values()),
             *_layout_note(comparison),
         ],

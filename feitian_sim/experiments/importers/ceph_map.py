@@ -1,4 +1,8 @@
-"""Reads the CRUSH map and the pools of ``ceph report`` as the records of a map file, and maps their groups."""
+"""Reads the CRUSH map and the pools of ``ceph report`` as the records of a map file, and maps their groups.
+
+A *group* is a placement group. ``damage`` collects the errors of malformed entries in the report; it says nothing about
+the health of the cluster.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +53,7 @@ _TUNABLES = {
 }
 _GROUP_NAME = re.compile(r"\d{1,10}\.([0-9a-f]{1,8})")
 _GROUP_EXAMPLE = "the name of a placement group, such as 2.1f"
-#: The groups on each disk of a pool whose rule is damaged. They leave its bytes even to about a tenth.
+#: The groups on each disk of a pool whose rule is malformed. They leave its bytes even to about a tenth.
 _APPROXIMATE_GROUPS_PER_DISK = 100
 
 _Record = TypeVar("_Record", bound=BaseModel)
@@ -78,7 +82,7 @@ def find_rule(report: Field, pool: Field) -> Field:
 
 
 class ReportedTree:
-    """The buckets of a report. One that is damaged, or has a damaged one below it, is only in ``damage``.
+    """The buckets of a report. One that is malformed, or has a malformed one below it, is only in ``damage``.
 
     Raises ScenarioError if the tree is too large to walk.
     """
@@ -116,7 +120,7 @@ class ReportedTree:
         return item_ids
 
     def find(self, name: object) -> list[int]:
-        """Return the ids of the buckets with this name, including damaged ones."""
+        """Return the ids of the buckets with this name, including malformed ones."""
         return [bucket_id for bucket_id, source in self.sources.items() if source["name"].value == name]
 
     def _read_bucket(self, source: Field) -> BucketRecord:
@@ -136,8 +140,8 @@ class ReportedTree:
         }
         for _ in range(MAX_DEPTH):
             for bucket_id in [parent for parent, children in pending.items() if pending.keys().isdisjoint(children)]:
-                if damaged_ids := [child for child in pending.pop(bucket_id) if child in errors]:
-                    errors[bucket_id] = errors[damaged_ids[0]]
+                if malformed_ids := [child for child in pending.pop(bucket_id) if child in errors]:
+                    errors[bucket_id] = errors[malformed_ids[0]]
         for bucket_id in pending:
             with self.damage.defer(bucket_id):
                 self.sources[bucket_id]["items"].fail("the buckets contain each other, but must form a tree")
@@ -164,7 +168,7 @@ class MappedPool:
         return np.bincount(self.disks.ravel() + 1, minlength=len(self.crush_map.device_ids) + 1)[1:]
 
     def compute_shares(self) -> Floats:
-        """Return each device's share of the pool's bytes. A gap in a group has the rest."""
+        """Return each device's share of the pool's bytes. The sum is below 1 if some pieces have no device."""
         sizes = compute_piece_shares(self.disks, self.record.create_pool().list_slots())
         return sum_by_disk(self.disks, sizes, len(self.crush_map.device_ids))
 
@@ -179,7 +183,10 @@ class MappedPool:
         return MappedPool(self.record.model_copy(update={"upmaps": upmaps}), self.crush_map, disks)
 
     def adopt_deviation(self, buckets: Mapping[int, BucketRecord]) -> MappedPool:
-        """Return the pool with the balancer's tolerance that its groups show, on the tree ``buckets``."""
+        """Return the pool with ``max_deviation`` set to the imbalance that the real cluster's balancer has left.
+
+        That is the largest number of groups by which a device exceeds its share of the weights in ``buckets``.
+        """
         pool = self.record.create_pool()
         # The balancer aims at the CRUSH weights, not at a weight set.
         shares = replace(self.crush_map, buckets=list_buckets(buckets, None)).compute_shares(pool)
@@ -211,7 +218,7 @@ class ReportedMap:
         self.unsupported: dict[int, list[str]] = {}
         #: The pools by their ids, without their bytes.
         self.pools: dict[int, PoolRecord] = {}
-        #: The entries of all pools, and the errors of the damaged ones, by id.
+        #: The entries of all pools, and the errors of the malformed ones, by id.
         self.sources: dict[int, Field] = {}
         self.errors: dict[int, ScenarioError] = {}
         #: By the key of a list in the OSD map, its entries by the pool in their group's name.
@@ -224,7 +231,7 @@ class ReportedMap:
             self.sources[largest.id]["pg_num"].raise_expected(f"at most {MAX_GROUPS:,} in all pools")
 
     def require(self, pool_id: int) -> None:
-        """Raise ScenarioError if this pool, or a bucket or OSD that it needs, is damaged."""
+        """Raise ScenarioError if this pool, or a bucket or OSD that it needs, is malformed."""
         if pool_id in self.errors:
             raise self.errors[pool_id]
         taken_ids = [item for operation, item, _ in self.pools[pool_id].rule if operation == "take"]
@@ -246,10 +253,11 @@ class ReportedMap:
         return [mapped[pool_id] for pool_id in self.pools]
 
     def compare_counts(self, pools: Sequence[MappedPool], down_ids: Set[int]) -> Ints | None:
-        """Return how many more groups ``num_pg_by_osd`` lists for each device than ``pools`` give.
+        """Return, for each device, the number of groups that Ceph reports minus the number that ``pools`` map to it.
 
-        It counts the acting sets, which follow ``pg_temp`` and have no OSD that is down. Returns None if the list is
-        absent, and with a warning if it or ``pg_temp`` is damaged.
+        Ceph's count is ``num_pg_by_osd``. It includes temporary mappings (``pg_temp``) and omits OSDs that are down, so
+        ours is adjusted in the same way. Returns None if the report lacks that count. If the count or ``pg_temp`` is
+        malformed, adds a warning and returns None.
         """
         with self.damage.tolerate("The groups of the map are not compared with num_pg_by_osd."):
             if rows := self._report["num_pg_by_osd"].items(optional=True):
@@ -257,7 +265,7 @@ class ReportedMap:
         return None
 
     def count_live_pieces(self, pool: MappedPool, down_ids: Set[int]) -> list[int]:
-        """Return the size of each group's acting set, which follows ``pg_temp``; nothing if that list is damaged."""
+        """Return the size of each group's acting set, which follows ``pg_temp``; nothing if that list is malformed."""
         is_up = np.array([device_id not in down_ids for device_id in pool.crush_map.device_ids])
         counts: list[int] = ((pool.disks >= 0) & is_up[pool.disks]).sum(axis=1).tolist()
         try:

@@ -27,7 +27,7 @@ from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentFailure, EventRecorder
 from feitian_sim.kernel.tracing.event_trace import CHECKPOINT_EVERY, EventLine
-from feitian_sim.trust import replaying
+from feitian_sim.trust import use_replay_trust
 
 _AGAIN = "run it again with --events or --event-lines"
 #: Properties that are compared first: key of the manifest, and its name in the remark.
@@ -120,7 +120,7 @@ def _lines(
     return list(repeated.lines())
 
 
-@replaying()
+@use_replay_trust()
 def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Listener | None) -> None:
     loaded = reload_scenario(results)
     run_once(

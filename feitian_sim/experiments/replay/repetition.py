@@ -20,7 +20,7 @@ from feitian_sim.kernel import SECOND, EnvironmentFailure, FactBus
 from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.model_support import list_batched
-from feitian_sim.trust import replaying
+from feitian_sim.trust import use_replay_trust
 
 
 class FinishedRun(NamedTuple):
@@ -72,9 +72,9 @@ def list_finished_runs(results: Results) -> list[FinishedRun]:
     ]
 
 
-@replaying()
+@use_replay_trust()
 def reload_scenario(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
-    """Load the stored scenario with a sweep point's ``overrides``. Run the result within ``replaying()``.
+    """Load the stored scenario with a sweep point's ``overrides``. Run the result within ``use_replay_trust()``.
 
     Unless the trust level is ``Trust.ALL``, raises ScenarioProblems listing any code or outside files that the scenario
     names.
@@ -82,7 +82,7 @@ def reload_scenario(results: Results, overrides: tuple[str, ...] = ()) -> Loaded
     return reload_scenarios(results, [overrides])[0]
 
 
-@replaying()
+@use_replay_trust()
 def reload_scenarios(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
     """Like :func:`reload_scenario`, but for several sweep points; one error reports the problems of all points."""
     path = results.directory / "scenario.resolved.yaml"
@@ -99,7 +99,7 @@ class Repetition(NamedTuple):
     batched: tuple[str, ...]
 
 
-@replaying()
+@use_replay_trust()
 def repeat_run(
     results: Results, run: FinishedRun, subscribe: Callable[[FactBus], None], listener: Listener | None = None
 ) -> Repetition:

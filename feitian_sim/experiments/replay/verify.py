@@ -37,7 +37,7 @@ from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.tables import read_columns
 from feitian_sim.kernel.settings.data_files import INPUTS
-from feitian_sim.trust import Trust, replaying, trust_level
+from feitian_sim.trust import Trust, trust_level, use_replay_trust
 
 #: Entries of the manifest and the plan that describe the computer, the code and the command, and are not compared.
 EXECUTION_ENTRIES = frozenset({
@@ -83,7 +83,7 @@ class Verification:
 
 
 @isolate()
-@replaying()
+@use_replay_trust()
 def verify(directory: str | Path, listener: Listener | None = None) -> Verification:
     """Repeat the study of a results folder in this process, and compare it with the stored results.
 

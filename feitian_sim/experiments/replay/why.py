@@ -25,7 +25,7 @@ from feitian_sim.kernel.tracing.causes import OPERATION, ROOT, Causes, Step
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.trust import replaying
+from feitian_sim.trust import use_replay_trust
 
 Subject = Literal["request", "job", "chunk", "fact"]
 #: Fields that hold the duration of the operation whose end a fact reports.
@@ -78,7 +78,7 @@ class Why:
         }
 
 
-@replaying()
+@use_replay_trust()
 def why(directory: str | Path, requested: Subject, name: str, run: int = 0, listener: Listener | None = None) -> Why:
     """Trace the causes of a request, job, chunk or fact in run number ``run`` of a results folder.
 

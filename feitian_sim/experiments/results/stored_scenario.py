@@ -12,7 +12,7 @@ from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, lo
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.loader import find_local_imports
-from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
+from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level, use_replay_trust
 
 
 def read_input_files(inputs: Mapping[str, Path]) -> dict[str, bytes]:
@@ -39,7 +39,7 @@ def input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
     return (folder / INPUTS, *(recorded if trust_level() is Trust.ALL else ()))
 
 
-@replaying()
+@use_replay_trust()
 def load_stored(
     path: Path, points: Iterable[Sequence[str]], seed: int | None, recorded: Sequence[Path], inputs: Iterable[str],
     *, lint: bool = True,

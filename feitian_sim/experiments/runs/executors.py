@@ -34,7 +34,7 @@ from feitian_sim.experiments.runs.same_code import pass_modules_to_children, sou
 from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason, other_code, run_task_on_worker
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
-from feitian_sim.process_lock import released
+from feitian_sim.process_lock import release_temporarily
 from feitian_sim.scenario.platform.layouts import release_layout
 
 _R = TypeVar("_R")
@@ -148,7 +148,7 @@ class LocalEngine:
 
 def wait_for_any(futures: Iterable[Future[_R]]) -> set[Future[_R]]:
     """Wait briefly, and return the futures that are done. Raises KeyboardInterrupt after Ctrl-C or SIGTERM."""
-    with released():
+    with release_temporarily():
         done, _ = wait(futures, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
     raise_if_requested()
     _receive_reports()

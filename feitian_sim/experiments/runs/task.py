@@ -38,7 +38,7 @@ from feitian_sim.scenario.platform.layouts import release_layout
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
 from feitian_sim.scenario.plugins.loader import unload_user_modules_after
 from feitian_sim.scenario.source.in_memory import Origin
-from feitian_sim.trust import Trust, trust_level, trusting
+from feitian_sim.trust import Trust, trust_level, use_trust
 
 #: Result of a run: its record, or the reason why it failed.
 Outcome = RunRecord | str
@@ -164,7 +164,7 @@ class Task:
 def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; see :meth:`Job.execute`."""
     try:
-        with trusting(task.spec.trust), stage_run(task.folder) as staged:
+        with use_trust(task.spec.trust), stage_run(task.folder) as staged:
             loaded = _load_uncached(task.spec) if task.records_reads else task.loaded or load_spec(task.spec)
             if task.layout_key and not task.records_reads:
                 loaded = replace(loaded, reuses_layout=True)
@@ -252,7 +252,7 @@ class DocumentTask:
     def execute(self) -> dict[str, Any] | str:
         """See :class:`Job`."""
         started_s = process_time()
-        with trusting(self.spec.trust), stage_run(self.folder) as staged, wrap_os_errors(self.folder):
+        with use_trust(self.spec.trust), stage_run(self.folder) as staged, wrap_os_errors(self.folder):
             try:
                 notify = self.notify or partial(_relay, self.variant)
                 document = self.compute(load_spec(self.spec), make_folder(staged), notify)

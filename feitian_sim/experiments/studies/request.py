@@ -179,7 +179,7 @@ def read_plan_entry(folder: Path, key: str) -> Any:
 
 
 def restore_request(folder: Path, plan: Mapping[str, Any], params: StudyKind, *, use_original: bool) -> StudyRequest:
-    """Return the request that ``plan`` describes, on the folder's copy of the scenario. Call within ``replaying()``.
+    """Return the request that ``plan`` describes, on the folder's copy of the scenario. Needs ``use_replay_trust()``.
 
     With ``use_original`` and ``Trust.ALL``, the user's scenario file is taken if it exists. Raises EnvironmentFailure
     without a scenario, and ScenarioProblems if it needs ``--trust``.

@@ -192,7 +192,8 @@ class _Run:
         if edge == len(work.task.edges):
             self._sort()
         elif edge < len(work.offers):
-            self._on_outputs_offered(edge, OutputList(work.offers[edge], True))
+            # Behind a barrier, all outputs were committed before this instance started.
+            self._on_outputs_offered(edge, OutputList(work.offers[edge], is_all=True))
         else:
             self._request_outputs(edge)
 

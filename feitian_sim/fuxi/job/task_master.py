@@ -16,7 +16,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from itertools import chain
 
 import numpy as np
 
@@ -120,7 +119,7 @@ class TaskMaster:
         if taken is not None:
             return taken, False
         for instance in self._list_stragglers_for(machine):
-            if self.table.machine[instance] != machine and self._blacklist.may_run(self.number, instance, machine):
+            if self._may_run_backup(instance, machine):
                 del self.stragglers[instance]
                 return instance, True
         return None
@@ -184,7 +183,7 @@ class TaskMaster:
         self.waiting.discard(instance)
         self.retry_delays.cancel(instance)
 
-    # Step 3: stragglers and their backups (F9)
+    # Step 3: stragglers and their backups
 
     def find_stragglers(self, now_ns: int) -> bool:
         """Note the stragglers that need a backup instance. Returns whether there are new ones."""
@@ -225,6 +224,10 @@ class TaskMaster:
 
     def _list_stragglers_for(self, machine: int) -> Iterable[int]:
         return self.stragglers if self.stragglers and self.speculator.may_host(machine) else ()
+
+    def _may_run_backup(self, instance: int, machine: int) -> bool:
+        """Return whether a backup may run on ``machine``: not beside the original attempt, nor against the blacklist."""
+        return self.table.machine[instance] != machine and self._blacklist.may_run(self.number, instance, machine)
 
     def list_workers_running(self, instance: int) -> list[Worker]:
         """Return the workers that run the instance."""
@@ -372,16 +375,13 @@ class TaskMaster:
         return avoid
 
     def _is_of_use(self, machine: int) -> bool:
-        """Return whether a waiting task instance may run on ``machine``; also true if none is waiting.
-
-        A backup attempt may not run on the same machine as the original attempt.
-        """
+        """Return whether a waiting instance or a backup may run on ``machine``; also true if there is neither."""
         if not len(self.waiting) and not self.stragglers:
             return True
-        others = (
-            straggler for straggler in self._list_stragglers_for(machine) if self.table.machine[straggler] != machine
-        )
-        return any(self._blacklist.may_run(self.number, instance, machine) for instance in chain(self.waiting, others))
+        stragglers = self._list_stragglers_for(machine)
+        if any(self._blacklist.may_run(self.number, instance, machine) for instance in self.waiting):
+            return True
+        return any(self._may_run_backup(instance, machine) for instance in stragglers)
 
     # The state of the task
 

@@ -42,7 +42,7 @@ class QuotaGroupConfig(StrictModel):
     users: tuple[str, ...] = Field(default=(), description="Users that may run applications in it (names); default: all.")
 
     @model_validator(mode="after")
-    def _ordered(self) -> Self:
+    def _check_limits(self) -> Self:
         if self.minimum > self.maximum:
             raise ValueError(f"the minimum of group {self.name!r} is above its maximum")
         return self

@@ -106,13 +106,13 @@ class HotspotConfig(StrictModel):
 
     @field_validator("kind")
     @classmethod
-    def _known(cls, value: str) -> str:
+    def _check_kind(cls, value: str) -> str:
         if value not in HOTSPOT and _REFERENCE.match(value) is None:
             raise ValueError(f"{value!r} is none of {', '.join(HOTSPOT)}, nor file.py:Class")
         return value
 
     @model_validator(mode="after")
-    def _consistent(self) -> HotspotConfig:
+    def _check_consistency(self) -> HotspotConfig:
         if 2 * self.merge_below > self.split_above:
             raise ValueError("merge_below must be at most half of split_above: what is merged would soon be split again")
         return self
@@ -157,7 +157,7 @@ class PartitionsConfig(StrictModel):
     hot: HotspotConfig = Field(default_factory=HotspotConfig, description="Hot spots.")
 
     @model_validator(mode="after")
-    def _consistent(self) -> PartitionsConfig:
+    def _check_consistency(self) -> PartitionsConfig:
         if self.bounds and (self.bounds[0] or list(self.bounds) != sorted(set(self.bounds))):
             raise ValueError("bounds start with the empty key and only grow")
         if not self.bounds and self.count > self.keys:
@@ -203,7 +203,7 @@ class ServiceDescription(StrictModel):
 
     @field_validator("name")
     @classmethod
-    def _named(cls, value: str) -> str:
+    def _check_name(cls, value: str) -> str:
         if _NAME.match(value) is None:
             raise ValueError(f"a name has letters, digits, _ . - and does not start with . or -: {value!r}")
         return value

@@ -1,4 +1,9 @@
-"""Liveness invariant of repairs after a server is partitioned: its copies exist but are unreachable."""
+"""Liveness invariant of repairs after a server is partitioned: its copies exist but are unreachable.
+
+A checked run has two phases. In the first, faults strike anywhere. In the *second phase*, a set of machines called the
+*core* is healed and gets no more faults, while the other machines may stay down or cut off. The core is *healthy* if each
+replicated log has a quorum in it. The system must then recover by using the core alone.
+"""
 
 from __future__ import annotations
 
@@ -52,30 +57,40 @@ class LostCopiesAreReplaced(Invariant):
         self._unavailable.pop(fact.chunk, None)
 
     def _is_due(self, now_ns: int, since_ns: int, width: int) -> bool:
+        """Return whether the repair of ``width`` copies that exist since ``since_ns`` must have ended by now."""
         core = self._core
-        return now_ns - max(since_ns, self._changed_ns) >= core.bound_ns and core.is_healthy and core.has_racks(width)
+        quiet_ns = now_ns - max(since_ns, self._changed_ns)
+        return quiet_ns >= core.bound_ns and core.is_healthy and core.has_racks(width)
 
     @on("pangu.chunk_status")
     def _on_chunk_status(self, now_ns: int, fact: facts.ChunkStatus) -> None:
-        core, holders = self._core, fact.holders.split()
-        if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.select_healed(fact.believed):
-            self.evaluated += 1
-            if len(fact.believed.split()) < min(core.replicas - fact.blocked, len(holders)):
-                self.violate(
-                    now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve"
-                )
+        """Check that the master lists enough replicas of a chunk, if it lists one in the core from which to copy."""
+        core = self._core
+        closed_ns = self._closed_ns.get(fact.chunk, 0)
+        if not self._is_due(now_ns, closed_ns, core.replicas) or not core.select_healed(fact.believed):
+            return
+        self.evaluated += 1
+        listed_count = len(fact.believed.split())
+        stored_count = len(fact.holders.split())
+        required_count = min(core.replicas - fact.blocked, stored_count)
+        if listed_count < required_count:
+            self.violate(now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve")
 
     @on("pangu.stripe_status")
     def _on_stripe_status(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
-        if self._is_due(now_ns, 0, fact.pieces) and not fact.missing:
-            self.evaluated += 1
-            places = min(fact.pieces - fact.blocked, len(self._core.list_running("pangu.chunkserver")))
-            is_short = len(fact.servers.split()) < places
-            # The master's report alone is no excuse: it must be of this stripe, and a piece must be outside the core.
-            is_reported = any(int(chunk) in self._unavailable for chunk in fact.chunks.split())
-            is_outside = any(holder not in self._core.machines for holder in fact.holders.split())
-            if is_short and not self.excuse("stripe-out-of-reach", is_reported and is_outside):
-                self.violate(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
+        """Check that the master lists a server for each piece of a complete stripe, as far as the core has servers."""
+        if not self._is_due(now_ns, 0, fact.pieces) or fact.missing:
+            return
+        self.evaluated += 1
+        listed_count = len(fact.servers.split())
+        core_server_count = len(self._core.list_running("pangu.chunkserver"))
+        required_count = min(fact.pieces - fact.blocked, core_server_count)
+        # A stripe that cannot be read cannot be rebuilt. That is an excuse only if the master has reported this stripe
+        # as unreadable, and one of its pieces really is outside the core.
+        is_reported = any(int(chunk) in self._unavailable for chunk in fact.chunks.split())
+        is_outside = any(holder not in self._core.machines for holder in fact.holders.split())
+        if listed_count < required_count and not self.excuse("stripe-out-of-reach", is_reported and is_outside):
+            self.violate(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:
         """Always true: this invariant is checked only in runs that do not stop early."""

@@ -69,7 +69,7 @@ def _restrict_to_clients(
 ) -> Callable[[Tables], Measured]:
     """Restrict metric ``compute`` to workload operations or, with ``services``, to setup and service ones."""
 
-    def measured(tables: Tables) -> Measured:
+    def measure(tables: Tables) -> Measured:
         def read(kind: str) -> Mapping[str, Column]:
             columns = tables.columns(kind)
             if not columns or kind not in (_OPERATION, _BIN, _PROGRESS, _PAUSED, _UNFINISHED):
@@ -85,7 +85,7 @@ def _restrict_to_clients(
 
         return compute(Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s))
 
-    return measured
+    return measure
 
 
 def latency_s(op: str, tables: Tables) -> Durations | None:

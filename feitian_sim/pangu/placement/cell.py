@@ -60,25 +60,31 @@ class CellPlacement(PlacementPolicy):
 
     _cell: Ints | None = PrivateAttr(default=None)
     _replicas: int = PrivateAttr(default=1)
-    _given: SpreadRule | None = PrivateAttr(default=None)
+    #: The limits on a chunk's pieces in each failure domain, set by :meth:`given`. None: one piece on each rack.
+    _spread_rule: SpreadRule | None = PrivateAttr(default=None)
     _members: Members = PrivateAttr(default_factory=Members)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Split the joined servers into fixed groups (cells), round-robin by rack, so that each spans many racks."""
         self._replicas = replicas
-        self._members = Members.at_start(view, replicas, self._given)
+        self._members = Members.at_start(view, replicas, self._spread_rule)
         joined = np.flatnonzero(self._members.restrict(view).capacity_bytes)
         self._cell, count = self._split(view, joined, stream, max_count=len(joined))
-        is_stated = self._given is not None and not self._given.even
-        if not is_stated and can_hold(view, self._cell >= 0, replicas, self._given):
+        rule = self._spread_rule
+        # A spread rule without ``even`` is taken as stated by the user, and must hold in cells of the configured size.
+        has_stated_spread_rule = rule is not None and not rule.even
+        if not has_stated_spread_rule and can_hold(view, self._cell >= 0, replicas, rule):
+            # Form fewer and larger cells until each can hold a chunk.
             while not self._can_all_hold(view, self._cell, count):
                 self._cell, count = self._split(view, joined, stream, max_count=count - 1)
-        for cell in range(count if self._given else 0):
-            if self._given and self._given.room(view, (self._cell == cell) * replicas, replicas) < replicas:
+        if rule is None:
+            return
+        for cell in range(count):
+            is_member = self._cell == cell
+            if rule.room(view, is_member * replicas, replicas) < replicas:
                 raise ScenarioError(
-                    f"a cell of {pluralize(int(np.sum(self._cell == cell)), 'server')} cannot keep the spread "
-                    f"rule {self._given} for "
-                    f"{replicas} pieces: raise cell_size"
+                    f"a cell of {pluralize(int(np.sum(is_member)), 'server')} cannot keep the spread "
+                    f"rule {rule} for {replicas} pieces: raise cell_size"
                 )
 
     def add_servers(self, view: ClusterView, servers: Sequence[int], stream: Stream) -> None:
@@ -98,8 +104,8 @@ class CellPlacement(PlacementPolicy):
 
     def _can_all_hold(self, view: ClusterView, cells: Ints, count: int) -> bool:
         """Return whether each of ``count`` cells has a place for all pieces of a chunk."""
-        if self._given is not None:
-            return all(can_hold(view, cells == cell, self._replicas, self._given) for cell in range(count))
+        if self._spread_rule is not None:
+            return all(can_hold(view, cells == cell, self._replicas, self._spread_rule) for cell in range(count))
         racks_of_cells = np.unique(np.column_stack([cells, view.rack])[cells >= 0], axis=0)
         return bool(np.bincount(racks_of_cells[:, 0], minlength=count).min() >= self._replicas)
 
@@ -108,7 +114,7 @@ class CellPlacement(PlacementPolicy):
         count = max(1, min(-(-len(servers) // self.cell_size), len(servers) // max(1, self._replicas), max_count))
         racks, index, sizes = np.unique(view.rack[servers], return_inverse=True, return_counts=True)
         order = np.lexsort((stream.uniforms(len(servers)), stream.permutation(len(racks))[index]))
-        if self._given is not None:
+        if self._spread_rule is not None:
             # Every cell gets an even share of each zone and power domain too.
             order = order[np.lexsort((view.power_domain[servers[order]], view.zone[servers[order]]))]
         cells = np.full(view.count, -1, dtype=np.int64)
@@ -126,7 +132,7 @@ class CellPlacement(PlacementPolicy):
     def given(self, rule: SpreadRule) -> CellPlacement:
         """Return a copy whose cells can each keep ``rule``; its ``prepare`` raises ScenarioError if one cannot."""
         made = self.model_copy(deep=True)
-        made._given = rule
+        made._spread_rule = rule
         return made
 
     def pools(self, view: ClusterView) -> Ints:
@@ -175,9 +181,13 @@ class CellPlacement(PlacementPolicy):
             return int(stream.choice(whole))
         near = free[self.cells[free] == self.cells[chosen[0]]]
         if relaxed:
-            # Relax the constraints in this order: none, distinct racks, the cell.
-            elsewhere = ~np.isin(view.rack, view.rack[list(chosen)])
-            preferences = (near[elsewhere[near]], near, free[elsewhere[free]], free)
+            is_other_rack = ~np.isin(view.rack, view.rack[list(chosen)])
+            preferences = (
+                near[is_other_rack[near]],  # In the cell, on another rack.
+                near,  # In the cell, on any rack.
+                free[is_other_rack[free]],  # In any cell, on another rack.
+                free,  # Anywhere.
+            )
             return int(stream.choice(next(servers for servers in preferences if len(servers))))
         if not len(near):
             raise PlacementImpossible(f"the cell of server {chosen[0]} has no room for another replica")
@@ -187,7 +197,7 @@ class CellPlacement(PlacementPolicy):
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
         """Place chunks in bulk: the first replica anywhere, the rest on other racks of its server group (cell)."""
-        return place_in_blocks(self, view, replicas, stream, sizes, self._column)
+        return place_in_blocks(self, view, replicas, stream, sizes, self._draw_next_replicas)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Return whether all ``servers`` are on different racks and in the same server group (cell)."""
@@ -207,7 +217,7 @@ class CellPlacement(PlacementPolicy):
         """Pick a repair target per row of ``holders``: a free server of the same server group, on another rack."""
         drawn = np.full(len(holders), -1)
         has_room = np.isin(self.cells[holders[:, 0]], self.cells[free])
-        drawn[has_room] = self._column(view, free, holders[has_room], stream)
+        drawn[has_room] = self._draw_next_replicas(view, free, holders[has_room], stream)
         return drawn
 
     @property
@@ -217,7 +227,8 @@ class CellPlacement(PlacementPolicy):
             raise RuntimeError("CellPlacement.prepare must be called before anything is placed")
         return self._cell
 
-    def _column(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
+    def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
+        """Draw each chunk's next server, or -1 if none fits. ``chosen``: its servers so far, [chunks, replicas]."""
         if not chosen.shape[1]:
             whole = self._in_whole_cells(view, free)
             return draw_fitting(whole, chosen, stream, not_taken) if len(whole) else np.full(len(chosen), -1)

@@ -35,12 +35,12 @@ class CopysetPlacement(FixedGroupsPlacement):
     kind: Literal["copyset"] = "copyset"
     scatter_width: int = Field(default=4, ge=1, description="Servers that share chunks with a server (count).")
 
-    _given: SpreadRule | None = PrivateAttr(default=None)
+    _spread_rule: SpreadRule | None = PrivateAttr(default=None)
     _members: Members = PrivateAttr(default_factory=Members)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Generate the random copysets (fixed sets of servers) from the servers with disks that have joined."""
-        self._members = Members.at_start(view, replicas, self._given)
+        self._members = Members.at_start(view, replicas, self._spread_rule)
         view = self._members.restrict(view)
         self._table = CopysetTable(view.count, replicas)
         self._open = None
@@ -70,7 +70,7 @@ class CopysetPlacement(FixedGroupsPlacement):
 
     def _update_rule(self, view: ClusterView, replicas: int) -> None:
         has_racks = can_hold(view, view.capacity_bytes > 0, replicas, rule=None)
-        self._set_rule = self._given or SpreadRule(rack=1 if has_racks else None)
+        self._set_rule = self._spread_rule or SpreadRule(rack=1 if has_racks else None)
 
     def _count_rounds(self, replicas: int) -> int:
         return max(1, -(-self.scatter_width // max(1, replicas - 1)))
@@ -78,7 +78,7 @@ class CopysetPlacement(FixedGroupsPlacement):
     def given(self, rule: SpreadRule) -> CopysetPlacement:
         """Return a copy whose copysets keep ``rule``."""
         made = self.model_copy(deep=True)
-        made._given = rule
+        made._spread_rule = rule
         return made
 
     def chooser(

@@ -67,7 +67,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     #: The map of the cluster of ``prepare``, and that of the last other cluster.
     _own: ClusterMap | None = PrivateAttr(default=None)
     _other: ClusterMap | None = PrivateAttr(default=None)
-    _given: SpreadRule | None = PrivateAttr(default=None)
+    _spread_rule: SpreadRule | None = PrivateAttr(default=None)
     _is_code: bool = PrivateAttr(default=False)
     _listed: ListedGroups | None = PrivateAttr(default=None)
 
@@ -101,7 +101,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
             group_count=self.count_groups(int(view.disks[is_present].sum()), replicas),
             width=replicas,
             is_code=self._is_code,
-            rule=self._given or _DISTINCT_RACKS,
+            rule=self._spread_rule or _DISTINCT_RACKS,
             has_balancer=self.balancer,
             seed=int(self._seed[0]),
         )
@@ -174,7 +174,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     def given(self, rule: SpreadRule) -> HashedGroupsPlacement:
         """Return a copy whose placement groups keep ``rule``."""
         made = self.model_copy(deep=True)
-        made._given = rule
+        made._spread_rule = rule
         return made
 
     def chooser(

@@ -98,7 +98,7 @@ class HdfsPlacement(PlacementPolicy):
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
         """Place chunks or stripes in bulk, with the first piece on a random server."""
-        return place_in_blocks(self, view, replicas, stream, sizes, self._column)
+        return place_in_blocks(self, view, replicas, stream, sizes, self._draw_next_replicas)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """See :meth:`satisfied_many`."""
@@ -186,7 +186,7 @@ class HdfsPlacement(PlacementPolicy):
         is_satisfied: Mask = all_differ(rows) & is_spread
         return is_satisfied
 
-    def _column(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
+    def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         if not chosen.shape[1]:
             return draw_fitting(free, chosen, stream, not_taken)
         if self._places_stripes or chosen.shape[1] != 2:

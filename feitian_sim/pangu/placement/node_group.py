@@ -118,7 +118,7 @@ class NodeGroupPlacement(PlacementPolicy):
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
         """Place chunks in bulk: the first replica anywhere, the rest on other racks just after it on the ring."""
-        return place_in_blocks(self, view, replicas, stream, sizes, self._column)
+        return place_in_blocks(self, view, replicas, stream, sizes, self._draw_next_replicas)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Return whether all ``servers`` are on different racks and within ``machine_window`` ring steps."""
@@ -153,7 +153,7 @@ class NodeGroupPlacement(PlacementPolicy):
 
         return draw_again_until(propose, holders, fits)
 
-    def _column(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
+    def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         if not chosen.shape[1]:
             return draw_fitting(free, chosen, stream, not_taken)
         ring, position = self._order()

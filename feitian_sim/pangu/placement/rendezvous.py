@@ -38,7 +38,7 @@ class RendezvousPlacement(HashedGroupsPlacement):
 
     def create_cluster_map(self, view: ClusterView, shape: Shape) -> ClusterMap:
         """Return a map that ranks the disks. It breaks a spread rule rather than leave a group incomplete."""
-        return RendezvousMap(view, shape, cost_limit=ILLEGAL if self._given is None else NEVER)
+        return RendezvousMap(view, shape, cost_limit=ILLEGAL if self._spread_rule is None else NEVER)
 
 
 class RendezvousMap(ClusterMap):

@@ -169,25 +169,25 @@ def _sample_risk(layout: Layout, failures: int, stream: Stream, expected: float,
     sets = len(layout.codes)
     first = sets * subset_chance(len(layout.servers), failures, layout.replicas)
 
-    def held(count: int) -> Ints:
+    def sample_losses(count: int) -> Ints:
         drawn = (stream.uniforms(count) * sets).astype(np.int64)
         return _count_destroyed(layout, _draw_bursts(layout, failures, stream, layout.sets[drawn]))
 
-    return estimate_risk(failures, first, expected, held, most)
+    return estimate_risk(failures, first, expected, sample_losses, most)
 
 
 def estimate_risk(
-    failures: int, first: float, expected: float, held: Callable[[int], Ints], most: int = _MAXIMUM
+    failures: int, first: float, expected: float, sample_losses: Callable[[int], Ints], most: int = _MAXIMUM
 ) -> BurstRisk:
     """Run the Karp-Luby estimator for the probability of any data loss.
 
-    ``first`` is S1, the sum of the failure probabilities of all copysets. ``held(n)`` samples n bursts and returns the
-    number of copysets that each destroys. At least 256 bursts are sampled, and about ``most`` at most.
+    ``first`` is S1, the sum of the failure probabilities of all copysets. ``sample_losses(n)`` samples n bursts and
+    returns the number of copysets that each destroys. At least 256 bursts are sampled, and about ``most`` at most.
     """
     weights = np.zeros(0)
     value, half = 0.0, math.inf
     while len(weights) < min(max(most, 1), _MAXIMUM) and half > _NARROW * value:
-        weights = np.concatenate([weights, 1.0 / held(_BLOCK)])
+        weights = np.concatenate([weights, 1.0 / sample_losses(_BLOCK)])
         value = first * float(np.mean(weights))
         half = _Z * first * float(np.std(weights, ddof=1)) / math.sqrt(len(weights))
     low, high = min(1.0, max(0.0, value - half)), min(1.0, first, value + half)

@@ -90,12 +90,12 @@ def stripe_burst_risk(
                 _draw_burst(layout, code, row, lost, failures, stream) for row, lost in zip(picked, hits, strict=True)
             ]
 
-    def held(count: int) -> Ints:
+    def sample_losses(count: int) -> Ints:
         bursts = draw(count)
         words = (bursts[start : start + _WORD_BITS] for start in range(0, count, _WORD_BITS))
         return np.concatenate([_count_fatal_stripes(layout, code, rows, word) for word in words])
 
-    risk = estimate_risk(failures, first, expected, held, 1 if is_rough else _WORK // rows.size)
+    risk = estimate_risk(failures, first, expected, sample_losses, 1 if is_rough else _WORK // rows.size)
     if not layout.shares_servers:
         return risk
     # ``first`` is a sample's mean too.

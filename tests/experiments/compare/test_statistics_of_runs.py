@@ -14,7 +14,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.compare.choice import choose_variant, describe_limits
+from feitian_sim.experiments.compare.choice import choose_variant, list_statistical_caveats
 from feitian_sim.experiments.compare.comparison import Comparison, comparison_of
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import estimates, units_of
@@ -173,7 +173,7 @@ def test_a_variant_that_varies_keeps_its_interval_against_one_that_repeats():
     assert varying.is_within_chance is False
     assert repeating is not None
     assert repeating.is_within_chance is None
-    assert "a and c" in describe_limits(comparison)[0]
+    assert "a and c" in list_statistical_caveats(comparison)[0]
     assert "runner-up" not in " ".join(choose_variant(comparison).sentences)
 
 

@@ -14,7 +14,7 @@ from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.summary import CSV_COLUMNS
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.scenario import load
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.studies import sweep
 
 LOST_MACHINE = """\
@@ -131,7 +131,7 @@ def test_sweeps_of_other_seeds_or_policies_stand_apart(placed: Path, tmp_path: P
     (tmp_path / "beside.py").write_text("WIDTH = 2\n")
     assert swept(1) != first
     assert len(list(out.iterdir())) == 3
-    with trusting(Trust.ALL):
+    with use_trust(Trust.ALL):
         assert verify(first).ok
 
 
@@ -139,7 +139,7 @@ def test_sweeps_of_other_seeds_or_policies_stand_apart(placed: Path, tmp_path: P
 def test_a_result_is_verified_with_what_its_policy_imported(placed: Path, tmp_path: Path) -> None:
     done = feitian_sim.run(placed, output=tmp_path / "results")
     (tmp_path / "beside.py").unlink()
-    with trusting(Trust.ALL):
+    with use_trust(Trust.ALL):
         assert verify(done.directory).ok
 
 

@@ -23,7 +23,7 @@ from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.studies import runner
 from feitian_sim.experiments.studies.request import read_plan
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.studies import run
 
 SCENARIO = """\
@@ -146,7 +146,7 @@ class FolderHistory(RuleBasedStateMachine):
     def resume_study(self, index: int) -> None:
         folder = self.choose_folder(index)
         name = read_plan(folder)["name"]
-        with trusting(Trust.ALL):
+        with use_trust(Trust.ALL):
             if name == "neighbour" and (folder / "beside.py").read_text() != f"VALUE = {self.value}":
                 with pytest.raises(EnvironmentFailure, match="has changed since"):
                     resume(folder)

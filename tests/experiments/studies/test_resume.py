@@ -21,7 +21,7 @@ from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies.status import status_of
 from feitian_sim.experiments.studies.study import SOURCE
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.studies import sweep
 from tests.support.timing import HANG_TIMEOUT_S
 
@@ -149,7 +149,7 @@ def test_a_run_that_kills_its_process_twice_is_set_aside(tmp_path: Path):
     assert status_of(swept.directory).state == "incomplete"
     # Once the file is fixed the rest can be had.
     (tmp_path / "poison.py").write_text(POISON.replace("os.kill(os.getpid(), signal.SIGKILL)", "raise ValueError('x')"))
-    with trusting(Trust.ALL), pytest.raises(EnvironmentFailure, match="has changed since"):
+    with use_trust(Trust.ALL), pytest.raises(EnvironmentFailure, match="has changed since"):
         resume(
             swept.directory,
         )

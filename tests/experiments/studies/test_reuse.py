@@ -18,7 +18,7 @@ from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import discard_results
 from feitian_sim.experiments.studies import reuse
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.detector_study import DETECTION, write_detector_study
 from tests.support.studies import run, sweep
 
@@ -59,7 +59,7 @@ def test_an_edited_input_of_a_plugin_takes_effect(
     notes = capsys.readouterr().err
     assert "a change of its inputs cannot be detected" in notes
     assert f"kept in {result.directory}.earlier-1" in notes
-    with trusting(Trust.ALL):
+    with use_trust(Trust.ALL):
         assert verify(result.directory).ok
 
 

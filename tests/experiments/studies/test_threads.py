@@ -54,7 +54,7 @@ def test_a_thread_waits_until_the_lock_is_released(
         while not (process_lock._lock.has_reported_waiting or waiting.done()):
             pass
         assert not waiting.done()
-        with process_lock.released():
+        with process_lock.release_temporarily():
             assert waiting.result() == "done"
     assert capsys.readouterr().err.count("one simulation at a time") == 1
 

@@ -18,7 +18,7 @@ from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario import load
 from feitian_sim.scenario.load import with_settings
 from feitian_sim.testing import check_erasure_code, check_repair_plan
-from feitian_sim.trust import Trust, trusting
+from feitian_sim.trust import Trust, use_trust
 from tests.support.paths import REPOSITORY
 
 FOLDER = REPOSITORY / "scenarios" / "plugins"
@@ -198,7 +198,7 @@ def test_the_code_survives_a_release_and_the_knobs_of_a_check():
 
 
 def test_lint_knows_the_shape_of_a_code_without_executing_it():
-    with trusting(Trust.READ):
+    with use_trust(Trust.READ):
         assert load(CLAY).scenario.pangu.scheme.width == 14
     with pytest.raises(ScenarioError, match="k: 10, m: 4"):
         load(CLAY, ["pangu.redundancy={_replace: true, kind: 'clay_code.py:Clay'}"])

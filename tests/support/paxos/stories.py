@@ -26,7 +26,7 @@ FOLDER = Path(__file__).parent / "stories"
 
 
 def stable_leader() -> Stage:
-    """A leader has two commands chosen, batched with what comes meanwhile, and everybody applies them."""
+    """A leader proposes commands, and batches those that arrive meanwhile. All members apply them."""
     stage = Stage(config=PaxosConfig(window=1))
     stage.propose(0, "a")
     stage.notify("while a is under way, b and c wait: they leave together")
@@ -37,7 +37,7 @@ def stable_leader() -> Stage:
 
 
 def a_leader_counts_itself_when_it_is_durable() -> Stage:
-    """One other's answer and the own record make a quorum of three, whichever comes last."""
+    """The leader's own vote counts towards a quorum only after its record is on the disk."""
     stage = Stage()
     stage.propose(0, "a")
     stage.deliver(0, 1)
@@ -51,7 +51,7 @@ def a_leader_counts_itself_when_it_is_durable() -> Stage:
 
 
 def crash_between_write_and_sync() -> Stage:
-    """What was not synced was not said: a member that forgets it breaks no promise."""
+    """A member replies only after a sync, so losing an unsynced record in a crash breaks no promise."""
     stage = Stage()
     stage.propose(0, "a")
     stage.deliver(0, 1)
@@ -66,7 +66,7 @@ def crash_between_write_and_sync() -> Stage:
 
 
 def an_election_after_the_leader_is_gone() -> Stage:
-    """Pre-vote, promise, the value that only one had accepted, a no-op of the new leader's own."""
+    """A candidate wins the pre-vote and the promises, adopts a value that one member accepted, and adds a no-op."""
     stage = Stage()
     stage.propose(0, "a")
     stage.deliver(0, 1)
@@ -80,7 +80,7 @@ def an_election_after_the_leader_is_gone() -> Stage:
 
 
 def duelling_candidates() -> Stage:
-    """Two stand at once; the higher ballot wins, the lower one is rejected and neither's promise is broken."""
+    """Two candidates campaign at once. The higher ballot wins, the lower one is rejected, and no promise is broken."""
     stage = Stage(first_leader=None)
     stage.wait(200)
     for number in (0, 1):
@@ -102,7 +102,7 @@ def duelling_candidates() -> Stage:
 
 
 def a_refusal_waits_for_the_disk() -> Stage:
-    """A promise that is not durable rejects nobody: a member whose disk hangs cannot keep the others from electing."""
+    """A member rejects a ballot only after its own promise is synced, so a hanging disk cannot block an election."""
     stage = Stage(first_leader=None)
     stage.wait(200)
     for number in (0, 1):
@@ -121,7 +121,7 @@ def a_refusal_waits_for_the_disk() -> Stage:
 
 
 def a_hole_is_filled() -> Stage:
-    """The new leader finds a value in a later slot and none before it: the hole becomes a no-op."""
+    """The new leader finds an empty slot before an accepted value, and fills it with a no-op."""
     stage = Stage()
     stage.propose(0, "a")
     stage.propose(0, "b")
@@ -139,7 +139,7 @@ def a_hole_is_filled() -> Stage:
 
 
 def reading_under_a_lease() -> Stage:
-    """Under the lease a read costs no message; without it, a round; and no read is answered by one who was deposed."""
+    """A read needs no message under a lease, and one round without it. A deposed leader answers no read."""
     stage = Stage()
     stage.read(0, "read 1")
     stage.notify("nobody answers for longer than the lease: the read waits for a round")
@@ -157,7 +157,7 @@ def reading_under_a_lease() -> Stage:
 
 
 def a_bound_member_helps_nobody_else() -> Stage:
-    """While the leader's lease lasts no quorum would promise anything, whoever asks."""
+    """While the leader's lease lasts, no other candidate can get promises from a quorum."""
     stage = Stage()
     stage.beats(0, 30)
     stage.wait(100)
@@ -172,7 +172,7 @@ def a_bound_member_helps_nobody_else() -> Stage:
 
 
 def a_deaf_server_deposes_nobody() -> Stage:
-    """It receives no heartbeat and keeps asking; the others are bound to their leader, and no ballot rises."""
+    """A member that receives no heartbeats keeps requesting pre-votes. The others refuse, so the leader stays."""
     stage = Stage()
     for _ in range(3):
         stage.beats(0, 150, 2)
@@ -188,7 +188,7 @@ def a_deaf_server_deposes_nobody() -> Stage:
 
 
 def a_deposed_leader_says_what_is_lost() -> Stage:
-    """It learns of a higher ballot: what waits, queued or in flight, has no known outcome."""
+    """A leader that learns of a higher ballot steps down, and reports the outcome of its pending commands as unknown."""
     stage = Stage(config=PaxosConfig(window=1))
     stage.wait(200)
     stage.join_election(1)
@@ -203,7 +203,7 @@ def a_deposed_leader_says_what_is_lost() -> Stage:
 
 
 def answers_that_come_twice() -> Stage:
-    """Votes are a set: one member's acceptance is one, however often it arrives."""
+    """A member's vote counts once, even if its reply arrives several times."""
     stage = Stage(5)
     stage.propose(0, "a")
     stage.sync(0)
@@ -217,7 +217,7 @@ def answers_that_come_twice() -> Stage:
 
 
 def a_restart_waits_for_a_lease() -> Stage:
-    """Who restarts does not know whom it was bound to, and helps nobody while that one may hold a lease."""
+    """A restarted member supports no candidate until any lease that it granted before the crash has expired."""
     stage = Stage()
     stage.wait(150)
     stage.wake(0)
@@ -235,7 +235,7 @@ def a_restart_waits_for_a_lease() -> Stage:
 
 
 def a_ballot_is_used_once() -> Stage:
-    """A candidate asks for promises when its own is durable: after a crash it would use the same ballot again."""
+    """A candidate syncs its own promise before it requests others, so it cannot reuse a ballot after a crash."""
     stage = Stage()
     stage.crash(0)
     stage.join_election(1)
@@ -261,7 +261,7 @@ def a_ballot_is_used_once() -> Stage:
 
 
 def resigning() -> Stage:
-    """A leader that resigns frees its followers: another leads without waiting for the lease to pass."""
+    """A leader that resigns releases its followers from the lease, so a successor need not wait for it to expire."""
     stage = Stage()
     stage.beats(0, 120)
     stage.resign(0)
@@ -274,7 +274,7 @@ def resigning() -> Stage:
 
 
 def a_late_word_of_an_old_leader() -> Stage:
-    """Only the leader who is followed frees by resigning."""
+    """A late resignation from a former leader does not release a member from the current leader's lease."""
     stage = Stage(5)
     stage.beats(0, 120)
     stage.resign(0)
@@ -302,7 +302,7 @@ def a_late_word_of_an_old_leader() -> Stage:
 
 
 def learning_while_leading() -> Stage:
-    """A leader takes no lessons: what it needed it found in its campaign."""
+    """A leader ignores a late `Learn` message, because its campaign has already recovered those values."""
     stage = Stage()
     stage.crash(2)
     stage.propose(0, "a")

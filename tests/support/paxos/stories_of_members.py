@@ -8,7 +8,7 @@ from tests.support.paxos.stage import Stage
 
 
 def catching_up() -> Stage:
-    """A member that was down fetches what it lacks when it learns how far the others are."""
+    """A member that was down learns that it is behind, and fetches the entries that it has missed."""
     stage = Stage()
     stage.crash(2)
     for value in ("a", "b", "c"):
@@ -21,7 +21,7 @@ def catching_up() -> Stage:
 
 
 def a_snapshot_is_installed() -> Stage:
-    """What a member lacks is cut from the leader's log: it gets the state, then the rest of the log."""
+    """A member needs entries that the leader has discarded, so it receives a snapshot and then the rest of the log."""
     stage = Stage(config=PaxosConfig(snapshot_every=3))
     stage.crash(2)
     for value in ("a", "b"):
@@ -50,7 +50,7 @@ def a_snapshot_is_installed() -> Stage:
 
 
 def a_member_is_added() -> Stage:
-    """The change is chosen by the old members; the next command needs a quorum of the new ones, and their promise."""
+    """The old members choose the change. The next command needs promises and votes from a quorum of the new members."""
     stage = Stage()
     stage.newcomer(3)
     stage.beats(0, 120)
@@ -76,7 +76,7 @@ def a_member_is_added() -> Stage:
 
 
 def a_member_is_removed() -> Stage:
-    """Who is removed is notified, stands no longer, and is helped by nobody."""
+    """A removed member is notified and stops campaigning. If it misses the notice, the others refuse to elect it."""
     stage = Stage()
     stage.change(0, 0, 1)
     stage.settle()
@@ -99,7 +99,7 @@ def _not_notified(before: Stage) -> Stage:
 
 
 def the_leader_removes_itself() -> Stage:
-    """It leads until the change is chosen, notifies the others and frees them."""
+    """The leader stays until its removal is chosen. It then notifies the others, and releases them from its lease."""
     stage = Stage()
     stage.change(0, 1, 2)
     stage.settle()
@@ -110,7 +110,7 @@ def the_leader_removes_itself() -> Stage:
 
 
 def a_change_needs_an_entry_of_the_own_ballot() -> Stage:
-    """Before its own no-op is chosen a leader changes nobody, nor two things at once."""
+    """A leader changes the membership only after its own no-op is chosen, and only by one member at a time."""
     stage = Stage(first_leader=None)
     stage.wait(200)
     stage.join_election(0)
@@ -130,7 +130,7 @@ def a_change_needs_an_entry_of_the_own_ballot() -> Stage:
 
 
 def a_lost_disk() -> Stage:
-    """A member whose disk is gone learns and votes no more, also after its next restart."""
+    """A member that has lost its disk still learns chosen values, but no longer votes, even after another restart."""
     stage = Stage()
     stage.propose(0, "a")
     stage.settle()

@@ -1,14 +1,19 @@
-"""Turns the request loop's log into histograms, none of whose bins reaches across a cut of the run.
+"""Turns the request loop's log into latency histograms.
 
-A *cut* is a time at which a segment of :func:`feitian_sim.kernel.measures.incident.divide` may start. The requests of a
-bin all started between the same two cuts, and all ended between the same two cuts or samples. So each is counted in the
-segment in which it would be as a single request. A cut only divides the log: it does not affect the simulation.
+A report divides a run into periods, such as before, during and after a repair
+(:func:`feitian_sim.kernel.measures.incident.divide`). A *cut* is a time at which such a period may start. No bin mixes
+requests from both sides of a cut, so each request counts in the same period as it would on its own. A cut only divides
+the log: it does not affect the simulation.
+
+The requests of one *bin* have the same load and outcome, and nearly the same latency. They all started between the same
+two cuts, and ended between the same two *edges*. The edges are the cuts and the times at which bins are emitted.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
+from typing import NamedTuple
 
 import numpy as np
 
@@ -40,6 +45,24 @@ _ERRORS = {
     state.TIMED_OUT: "timed out",
     state.FULL: "the cluster is full",
 }
+
+
+class _Intervals(NamedTuple):
+    """Ascending boundaries in time, and for each request the index of the last boundary at or before its time."""
+
+    boundaries_ns: Ints
+    indexes: Ints
+
+
+def _locate(boundaries_ns: Ints, times_ns: Ints) -> _Intervals:
+    return _Intervals(boundaries_ns, np.searchsorted(boundaries_ns, times_ns, side="right") - 1)
+
+
+def _classify_latencies(latency_ns: Ints) -> Ints:
+    """Return the index of each latency on a logarithmic scale, which is below ``_BINS``."""
+    mantissa, exponent = np.frexp(latency_ns + 1.0)
+    indexes: Ints = exponent * _BINS_PER_OCTAVE + ((2 * mantissa - 1) * _BINS_PER_OCTAVE).astype(np.int64)
+    return indexes
 
 
 def _insert(times_ns: list[int], time_ns: int) -> None:
@@ -109,40 +132,55 @@ class Histograms:
         latency_ns = log["latency_ns"]
         start_ns = log["start_ns"]
         end_ns = start_ns + latency_ns
-        cuts_ns = _list_around(self._cuts_ns, start_ns)
-        # A latency includes calls that do not pass on the loop's clock. Later cuts are unknown, so such ends stay apart.
-        edges_ns = np.union1d(_list_around(self._edges_ns, end_ns), end_ns[end_ns >= now_ns])
-        started = np.searchsorted(cuts_ns, start_ns, side="right") - 1
-        ended = np.searchsorted(edges_ns, end_ns, side="right") - 1
-        mantissa, exponent = np.frexp(latency_ns + 1.0)
-        place = exponent * _BINS_PER_OCTAVE + ((2 * mantissa - 1) * _BINS_PER_OCTAVE).astype(np.int64)
+        starts = _locate(_list_around(self._cuts_ns, start_ns), start_ns)
+        # A latency can include waits that the loop adds without simulating them, so a request can end in the future.
+        # The cuts there are not known yet. Each such end becomes an edge, so that no later cut can fall within a bin.
+        future_ends_ns = end_ns[end_ns >= now_ns]
+        ends = _locate(np.union1d(_list_around(self._edges_ns, end_ns), future_ends_ns), end_ns)
+        # Requests with the same key form a bin. A series is a pair of a load and an outcome.
         series = log["load"] * state.OUTCOMES + log["outcome"]
-        keys = ((series * len(edges_ns) + ended) * len(cuts_ns) + started) * _BINS + place
-        order = np.argsort(keys)
-        is_first = np.diff(keys[order], prepend=-1) > 0
-        firsts = np.flatnonzero(is_first)
-        example = order[firsts]
+        keys = series * len(ends.boundaries_ns) + ends.indexes
+        keys = keys * len(starts.boundaries_ns) + starts.indexes
+        keys = keys * _BINS + _classify_latencies(latency_ns)
+        self._summarize_bins(log, keys=keys, series=series, starts=starts, ends=ends)
+
+    def _summarize_bins(
+        self, log: Rows[state.Ending], *, keys: Ints, series: Ints, starts: _Intervals, ends: _Intervals
+    ) -> None:
+        """Compute and emit the count, bytes, mean latency and range of end times of each bin."""
+        sorted_rows = np.argsort(keys)
+        is_first = np.diff(keys[sorted_rows], prepend=-1) > 0
+        bin_offsets = np.flatnonzero(is_first)
+        # One row of the log for each bin, from which to read what all its requests share.
+        first_rows = sorted_rows[bin_offsets]
+
         # Floats are added in the order of the log, since that of equal keys depends on the processor.
-        bin_of = np.empty(len(log), dtype=np.int64)
-        bin_of[order] = np.cumsum(is_first) - 1
+        bin_of_row = np.empty(len(log), dtype=np.int64)
+        bin_of_row[sorted_rows] = np.cumsum(is_first) - 1
         weight = log["weight"]
-        simulated = np.diff(firsts, append=len(log))
-        weights = np.bincount(bin_of, weight)
-        mean_latency_ns = np.rint(np.bincount(bin_of, weight * latency_ns) / weights).astype(np.int64)
-        mean_bytes = np.bincount(bin_of, weight * log["size_bytes"]) / weights
-        from_ns = np.minimum.reduceat(end_ns[order], firsts)
-        until_ns = np.maximum.reduceat(end_ns[order], firsts)
-        # A sample from windows stands for its whole interval.
-        is_sample = (weights > simulated) & (from_ns < now_ns)
-        from_ns = np.where(is_sample, edges_ns[ended[example]], from_ns)
-        until_ns = np.where(is_sample, edges_ns[ended[example] + 1] - 1, until_ns)
-        # With the mean latency, too, each start must be between the bin's cuts.
-        from_ns = np.maximum(from_ns, cuts_ns[started[example]] + mean_latency_ns)
-        until_ns = np.minimum(until_ns, cuts_ns[started[example] + 1] - 1 + mean_latency_ns)
-        series = series[example]
-        for each in np.unique(series).tolist():
-            number, outcome = divmod(each, state.OUTCOMES)
-            own = series == each
+        simulated = np.diff(bin_offsets, append=len(log))
+        weights = np.bincount(bin_of_row, weight)
+        mean_latency_ns = np.rint(np.bincount(bin_of_row, weight * log["latency_ns"]) / weights).astype(np.int64)
+        mean_bytes = np.bincount(bin_of_row, weight * log["size_bytes"]) / weights
+
+        sorted_ends_ns = (log["start_ns"] + log["latency_ns"])[sorted_rows]
+        from_ns = np.minimum.reduceat(sorted_ends_ns, bin_offsets)
+        until_ns = np.maximum.reduceat(sorted_ends_ns, bin_offsets)
+        # Under a heavy load, only short windows are simulated, and each request stands for several. Such a bin is
+        # widened to the whole time between its two edges, in which the requests that it stands for have ended.
+        is_sample = (weights > simulated) & (from_ns < self._sim.now)
+        edge_indexes = ends.indexes[first_rows]
+        from_ns = np.where(is_sample, ends.boundaries_ns[edge_indexes], from_ns)
+        until_ns = np.where(is_sample, ends.boundaries_ns[edge_indexes + 1] - 1, until_ns)
+        # Readers compute a start as the end minus the mean latency. Narrow the range to keep that between the bin's cuts.
+        cut_indexes = starts.indexes[first_rows]
+        from_ns = np.maximum(from_ns, starts.boundaries_ns[cut_indexes] + mean_latency_ns)
+        until_ns = np.minimum(until_ns, starts.boundaries_ns[cut_indexes + 1] - 1 + mean_latency_ns)
+
+        series_of_bin = series[first_rows]
+        for series_number in np.unique(series_of_bin).tolist():
+            number, outcome = divmod(series_number, state.OUTCOMES)
+            own = series_of_bin == series_number
             counts = self._round_counts(number, outcome, weights[own])
             sizes = np.rint(mean_bytes[own] * counts).astype(np.int64)
             columns = mean_latency_ns[own], simulated[own], counts, sizes, from_ns[own], until_ns[own]

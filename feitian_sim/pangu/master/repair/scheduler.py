@@ -160,7 +160,7 @@ class RepairScheduler:
         return self._try_rebuild(stripes, self._choose_piece(chunk), now_ns)
 
     def _try_copy(self, chunk: int, now_ns: int) -> Clone | _Wait:
-        """Start to copy a replica from one holder with a free slot (steps 3 to 5)."""
+        """Start to copy a replica from one holder with a free slot, or return what the chunk waits for."""
         holders = self.chunks.locations.servers(chunk)
         free = self._sources.list_free(holders)
         if not free:

@@ -33,7 +33,7 @@ def _key_of_its_own(patch: Patch, hit: Hit) -> None:
             renew(self, state, call)
             return
         hit()
-        key = self._issuing.signing_key(len(state.keyring.keys))
+        key = self._issuing.get_signing_key(len(state.keyring.keys))
         epoch = state.revocations.min_epoch(call.subject)
         capability = self._issuing.renew(call.subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(call.subject, capability.serial, key.key_id))
