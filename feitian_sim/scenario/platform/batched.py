@@ -381,11 +381,11 @@ class BatchedRuns:
         cell.dissolve()
         return replace(outcome, disks=disks, lost_groups=tuple(np.diff(lost_so_far).tolist()))
 
-    def follow_loss(self, loss: Fault | None, table: GroupTable | None = None) -> Aftermath:
+    def follow_loss(self, loss: Fault | None, table: GroupTable | None = None, *, has_loads: bool = True) -> Aftermath:
         """Simulate one ``loss``, or none, on a copy of the layout or of ``table``, until no copy can make progress.
 
-        The scenario's faults and operations do not occur. Each load slows the copies by its mean use, whatever its
-        schedule.
+        The scenario's faults and operations do not occur. With ``has_loads``, each load slows the copies by its mean
+        use, whatever its schedule.
         """
         self._plugin_state.reset()
         scenario = self._loaded.scenario
@@ -394,7 +394,8 @@ class BatchedRuns:
             sim.plugins.replacements = create_replacements(scenario, self._loaded.policies)
             with sim.activate(), report_user_errors(tuple(part.own for part in self._loaded.policies)):
                 watch = LossWatch(sim)
-                datacenter, cell = self._start_alone(sim, table, self._loads, on_log=None, follows_servers=True)
+                loads = self._loads if has_loads else {}
+                datacenter, cell = self._start_alone(sim, table, loads, on_log=None, follows_servers=True)
                 cell.enable_splitting(self.layout)
                 faults.install(sim, datacenter, cell.daemons, [] if loss is None else [loss])
                 aftermath = watch.follow(cell, self._config, self.rebalancer, start_ns=(loss and loss.at) or 0)

@@ -160,6 +160,15 @@ def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> 
     assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
 
 
+def test_the_mean_of_a_load_does_not_decide_which_disk_a_repair_fills(tmp_path: Path) -> None:
+    """A run with all these requests fills the fullest disk within 1 % of a run without them."""
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
+    pangu = {"placement": "rendezvous", "dataset": {"fill": "50%"}}
+    writes = {"kind": "write", "file_size": "250kB", "arrival": {"kind": "poisson", "rate": "70/s"}}
+    idle, busy = (find_room(load_scenario(tmp_path, cluster, pangu, *loads), "disk") for loads in ([], [writes]))
+    assert busy.usable_bytes == pytest.approx(idle.usable_bytes, rel=0.005)
+
+
 def test_the_reserve_for_one_of_100_racks_is_one_percent(tmp_path: Path) -> None:
     """A machine adds only half as much to each other disk, although its rack mate is then a server without peers."""
     cluster = {"racks": 100, "machines_per_rack": 2, "machine": {"disks": 3, "disk": {"capacity": "16TB"}}}
