@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import Any
 
 from feitian_sim.kernel import Fact, Owner, fact
-
-if TYPE_CHECKING:
-    from feitian_sim.kuafu.call import CallError, Request
 
 
 @fact("kuafu.connection_opened", canonical=False, detail=True)
@@ -313,9 +310,10 @@ class MessageArrived(Fact):
 class ResultSent(Fact):
     """A process has answered ``request`` with a reply or an error."""
 
-    request: Request
+    #: A ``Request``, and a ``CallError`` or None. Their module imports this one.
+    request: Any
     message: object
-    error: CallError | None
+    error: Any
 
 
 @fact("kuafu.result_arrived", canonical=False, detail=True)
@@ -326,7 +324,8 @@ class ResultArrived(Fact):
     """
 
     number: int
-    error: CallError | None
+    #: A ``CallError``, or None.
+    error: Any
     is_awaited: bool
 
 
