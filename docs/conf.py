@@ -6,20 +6,23 @@ the same built and unbuilt, and no file is copied. The README is the start page.
 
 from __future__ import annotations
 
+import html
 import re
 import shutil
 from importlib.metadata import version as installed_version
+from typing import Any
 
 from docutils import nodes
 from pygments.lexers.special import TextLexer
 from sphinx import addnodes
 from sphinx.application import Sphinx
+from sphinx.util.docutils import SphinxDirective
 
 from docs._generate import code_tour
 
 project = "Feitian simulator"
 release = installed_version("feitian-sim")
-extensions = ["myst_nb", "sphinxcontrib.mermaid"]
+extensions = ["myst_nb"]
 
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "docs/**/*.md", "notebooks/*.ipynb", "results/reference/README.md"]
@@ -32,10 +35,8 @@ myst_heading_anchors = 4
 smartquotes = False
 highlight_language = "text"
 
-# Diagrams are plain fences, which GitHub draws too. The build needs no network: the reader's browser loads Mermaid.
+# Diagrams are plain fences, which GitHub draws too.
 myst_fence_as_directive = ["mermaid"]
-mermaid_height = "auto"
-mermaid_fullscreen = False
 
 html_theme = "furo"
 html_title = project
@@ -43,6 +44,19 @@ html_show_copyright = False
 html_copy_source = False
 html_static_path = ["_static"]
 html_css_files = ["site.css"]
+
+#: Pages that the search does not find, because they name commands and keys that no longer exist.
+_NOT_SEARCHED = {"docs/releases/archive"}
+
+#: Mermaid draws each element that starts like this, once the page has loaded.
+_DIAGRAM_TAG = '<pre class="mermaid">'
+
+#: A remote address that a browser loads with the page: in a tag, a style sheet or an import. Links do not match.
+_REMOTE_RESOURCE = re.compile(
+    r"""(?: <\w+\s[^<>]*\bsrc= | <link\s[^<>]*\bhref= | \burl\( | \bimport[\s(] | \bimport\s[^;<>\n]*\sfrom\s(?=["']) )
+    ["']? (?P<address> (?:https?:)?//[^"'\s)>]+ )""",
+    re.VERBOSE,
+)
 
 #: What the site appends to a page: directives that would be noise in the unbuilt file.
 _NAVIGATION = {
@@ -93,6 +107,16 @@ Each answers one question from Python. To run one, open it from the folder `note
 }
 
 
+class _Diagram(SphinxDirective):
+    """A ``mermaid`` fence. sphinxcontrib-mermaid would import an ES module, which a ``file://`` page cannot load."""
+
+    has_content = True
+
+    def run(self) -> list[nodes.Node]:
+        text = html.escape("\n".join(self.content))
+        return [nodes.raw("", f"{_DIAGRAM_TAG}{text}</pre>", format="html")]
+
+
 def _include_listings(_: Sphinx, __: str, source: list[str]) -> None:
     """Replace each line ``Listing: [name](path)`` by the contents of that file."""
     listing = r"(?m)^Listing: \[.*\]\((.*\.(\w+))\)$"
@@ -119,6 +143,28 @@ def _unlink_folders(app: Sphinx, page: nodes.document) -> None:
             link.replace_self(link.children)
 
 
+def _exclude_from_search(app: Sphinx, _: nodes.document) -> None:
+    if app.env.docname in _NOT_SEARCHED:
+        app.env.metadata[app.env.docname]["no-search"] = ""
+
+
+def _add_mermaid(app: Sphinx, _name: str, _template: str, context: dict[str, Any], _page: nodes.document | None) -> None:
+    """Load Mermaid, which has 3.6 MB, only on the pages that have a diagram."""
+    if _DIAGRAM_TAG in context.get("body", ""):
+        app.add_js_file("mermaid/mermaid.min.js", loading_method="defer")
+
+
+def _check_offline(app: Sphinx, error: Exception | None) -> None:
+    """Fail if a page or a style sheet loads anything from the network, as a formula does with MathJax."""
+    if error is not None:
+        return
+    for path in sorted([*app.outdir.rglob("*.html"), *app.outdir.rglob("*.css")]):
+        if remote := _REMOTE_RESOURCE.search(path.read_text(encoding="utf-8")):
+            raise ValueError(
+                f"{path} loads {remote['address']}; the site must work offline, so use a file in docs/_static/"
+            )
+
+
 def _write_start_page(app: Sphinx, error: Exception | None) -> None:
     if error is None and app.builder.name == "html":
         shutil.copyfile(app.outdir / "README.html", app.outdir / "index.html")
@@ -127,8 +173,12 @@ def _write_start_page(app: Sphinx, error: Exception | None) -> None:
 def setup(app: Sphinx) -> None:
     """Connect the steps above to the build."""
     app.add_lexer("csv", TextLexer)
+    app.add_directive("mermaid", _Diagram)
     app.connect("source-read", _include_listings)
     app.connect("source-read", _check_excerpts)
     app.connect("source-read", _add_navigation)
     app.connect("doctree-read", _unlink_folders)
+    app.connect("doctree-read", _exclude_from_search)
+    app.connect("html-page-context", _add_mermaid)
+    app.connect("build-finished", _check_offline)
     app.connect("build-finished", _write_start_page)
