@@ -23,7 +23,16 @@ _PICTURES = REPOSITORY / "results" / "reference"
 _TOUR = REPOSITORY / "scenarios" / "tour.yaml"
 #: The README shows the start of each screen, up to the first paragraph that starts with one of these.
 _FIRST_OMITTED = ("Phases of", "Report ")
-_REPORT_SIZE_PX = {"width": 1400, "height": 900}
+#: The table of designs is printed wider than on any terminal, so that no label wraps.
+_TABLE_WIDTH = 170
+_WIDE_PROGRAM = f"""
+from feitian_sim.cli.main import main
+from feitian_sim.report.formats import terminal
+
+terminal.WIDTH = {_TABLE_WIDTH}
+main()
+"""
+_REPORT_SIZE_PX = {"width": 1400, "height": 1010}
 _CONSOLE_SIZE_PX = {"width": 1440, "height": 720}
 #: The console is shown during the tour's repair.
 _CONSOLE_VIEW = "t=64"
@@ -32,7 +41,8 @@ _CONSOLE_VIEW = "t=64"
 def refresh_outputs() -> None:
     """Run the README's examples in order, and replace their outputs and pictures. This needs Chromium.
 
-    A block of text shows the output of the commands before it. The output of ``make run`` is that of the tour.
+    A block of text or a Mermaid diagram shows the output of the command before it. The output of ``make run`` is that
+    of the tour.
     """
     text = README.read_text(encoding="utf-8")
     with TemporaryDirectory() as name:
@@ -42,29 +52,34 @@ def refresh_outputs() -> None:
                 (folder / block.file).write_text(block.text, encoding="utf-8")
             elif block.language == "python":
                 _run_python(["-c", block.text], folder)
-            elif following.language == "text":
-                screen = _capture_screen(_find_arguments(block), folder)
-                text = text.replace(f"```text\n{following.text}```", f"```text\n{screen}```")
+            elif following.language in ("text", "mermaid"):
+                screen = _capture_screen(_find_arguments(block, folder), folder)
+                fence = f"```{following.language}\n"
+                text = text.replace(f"{fence}{following.text}```", f"{fence}{screen}```")
         shutil.copy(folder / "paper" / "recovery.svg", _PICTURES)
         (tour,) = folder.glob("results/tour-????????")
         _take_screenshots(tour)
     README.write_text(text, encoding="utf-8")
 
 
-def _find_arguments(block: Block) -> list[str]:
+def _find_arguments(block: Block, folder: Path) -> list[str]:
+    """Return the arguments of the block's command, with patterns expanded in ``folder`` as a shell does."""
     if block.text.startswith("make run"):
         return ["run", str(_TOUR)]
     (command,) = commands(block)
-    return command.arguments
+    arguments: list[str] = []
+    for word in command.arguments:
+        arguments += map(str, sorted(folder.glob(word))) if "*" in word else [word]
+    return arguments
 
 
 def _run_python(arguments: Sequence[str], folder: Path) -> str:
-    variables = environment() | {"COLUMNS": "100"}
-    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=variables, text=True)
+    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=environment(), text=True)
 
 
 def _capture_screen(arguments: Sequence[str], folder: Path) -> str:
-    paragraphs = _run_python(["-m", "feitian_sim", *arguments], folder).strip("\n").split("\n\n")
+    program = ["-c", _WIDE_PROGRAM] if arguments[0] == "assess" else ["-m", "feitian_sim"]
+    paragraphs = _run_python([*program, *arguments], folder).strip("\n").split("\n\n")
     shown = takewhile(lambda paragraph: not paragraph.startswith(_FIRST_OMITTED), paragraphs)
     return "\n\n".join(shown) + "\n"
 

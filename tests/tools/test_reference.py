@@ -11,6 +11,7 @@ from ruamel.yaml import YAML
 
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated
+from tests.support.doc_examples import blocks
 from tests.tools import validation_figure
 from tests.tools.digests import SCENARIOS
 from tests.tools.evidence import read_published_pairs
@@ -56,6 +57,23 @@ def test_the_validation_table_covers_every_validation_and_has_no_failure():
 def test_the_readme_has_the_counts_of_the_testbed_and_the_validation_table():
     evidence = format_evidence(read_published_pairs(), count_agreement(row[1:] for row in read_predictions()))
     assert evidence in README.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
+
+
+def test_no_label_wraps_in_the_table_of_designs_of_the_readme():
+    (screen,) = (block.text for block in blocks(README) if "(current)" in block.text)
+    (table,) = (paragraph for paragraph in screen.split("\n\n") if "(current)" in paragraph)
+    assert re.findall(r"(?m)^ {4}\S.*", table) == [], "raise _TABLE_WIDTH in tests/tools/readme.py"
+
+
+def test_the_diagram_of_the_readme_shows_the_election_that_its_text_describes():
+    (diagram,) = (block.text for block in blocks(README) if block.language == "mermaid")
+    election = re.search(r"Note over (\w+): \+([\d.]+) ms: becomes the leader", diagram)
+    assert election, "the window of `feitian export sequence` ends before the election does"
+    participant, elapsed_ms = election.groups()
+    (machine,) = re.findall(rf"participant {participant} as .*<br/>(.*)", diagram)
+    text = README.read_text(encoding="utf-8")
+    assert f"`{machine}`" in text
+    assert f"after {float(elapsed_ms):.0f} ms" in text
 
 
 def test_the_figure_shows_misses_and_counts_what_log_axes_cannot_show():
