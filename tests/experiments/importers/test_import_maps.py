@@ -274,4 +274,4 @@ def test_the_scenario_has_the_fullest_disk_of_the_report(data_dir: Path, tmp_pat
     (fullest,) = (line for line in imported.read if line.startswith("The fullest disk"))
     scenario = load_variant(tmp_path).scenario
     fill = 0.85 * scenario.pangu.dataset.bytes / compute_usable_bytes(tmp_path)
-    assert fill == pytest.approx(float(fullest.rpartition(" ")[2].rstrip("%.")) / 100, abs=0.002)
+    assert fill == pytest.approx(float(fullest.partition(" at ")[2].partition("%")[0]) / 100, abs=0.002)

@@ -160,7 +160,7 @@ def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path
     first.daemon.kill()
     harness.sim.run_until(harness.sim.now + 5 * SECOND)
     (job,) = harness.fuxi._kinds["job"].servers.values()  # type: ignore[attr-defined]
-    for place in job.core.pool.machines()[:2]:
+    for place in job.core.pool.list_machines()[:2]:
         harness.datacenter.machines[place].crash("test")
     job.kill()
     harness.until(lambda: bool(answers))

@@ -68,7 +68,7 @@ def test_queries_answer_as_one_engine_does_while_machines_die(tmp_path: Path) ->
     def inject() -> None:
         """Crash a machine on which an instance runs."""
         servers = list(harness.fuxi._kinds["job"].servers.values())  # type: ignore[attr-defined]
-        places = [place for server in servers if server.core is not None for place in server.core.pool.machines()]
+        places = [place for server in servers if server.core is not None for place in server.core.pool.list_machines()]
         if places:
             machine = harness.datacenter.machines[places[len(affected) % len(places)]]
             if machine.up:
