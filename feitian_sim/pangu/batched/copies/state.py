@@ -238,6 +238,8 @@ class Copy(Record):
     #: The time in which all rounds decode and forward their pieces, and write them on an idle disk; 0 without decoding.
     decode_ns: int
     write_ns: int
+    #: How much longer the writes of a weighted rebuild take than on an idle disk.
+    write_wait_ns: int
     #: The seeks with which one real copy is committed after its write, and their time in all rounds on an idle disk.
     commit_seeks: int
     commit_ns: int

@@ -319,21 +319,26 @@ def _compute_write_ns(copies: Copies, copy: Copy, rounds: float) -> int:
     return write_ns
 
 
-def _add_write_waits(copies: Copies, copy: Copy, first_write_leg: int, pause_ns: float) -> None:
-    """Lengthen ``write_ns`` of a weighted rebuild by its waits for clients and other copies on the target's disk.
+def _add_write_waits(table: Table, copies: Copies, copy: Copy, first_write_leg: int, pause_ns: float) -> None:
+    """Set ``write_wait_ns`` of a weighted rebuild: its waits for clients and other copies on the target's disk.
 
     Each real write follows its reads, so these waits add to the time of the row. ``pause_ns``: the rest of that time.
+    Of the other copies, only reads count. Where writes queue behind each other, the time of their legs decides.
     """
+    target = table.server_of[copy.target_disk]
+    read_count = copies.outgoing[copy.lane, target]
+    other_write_count = max(0, copies.incoming[copy.lane, target] - 1)
+    read_ratio = 1.0 - other_write_count / max(1, read_count + other_write_count)
     for number in range(first_write_leg, get_first_leg(copies, copy) + copy.leg_count):
         leg = copies.legs[number]
         shared_ns = compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
-        shared_ns = min(float(STALLED_NS), max(float(leg.alone_ns), shared_ns))
-        # Most rivals are reads, which their stalls keep on the disk for longer.
+        shared_ns = min(float(STALLED_NS), leg.alone_ns + read_ratio * max(0.0, shared_ns - leg.alone_ns))
+        # Stalls keep these reads on the disk for longer.
         write_ns = _interleave(shared_ns, leg.alone_ns, pause_ns / copy.stretch)
         own_commit_ns = copy.commit_ns if leg.commit_seeks else 0
-        copy.write_ns = max(copy.write_ns, write_ns - own_commit_ns)
+        copy.write_wait_ns = max(copy.write_wait_ns, write_ns - own_commit_ns - copy.write_ns)
     # The sources are idle while it decodes and writes.
-    copies.progress.transfer_ratio = copy.shared_ns / (pause_ns + copy.write_ns)
+    copies.progress.transfer_ratio = copy.shared_ns / (pause_ns + copy.write_ns + copy.write_wait_ns)
 
 
 # Messages
@@ -484,6 +489,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.shared_ns = copy.min_ns
     copy.decode_ns = 0
     copy.write_ns = 0
+    copy.write_wait_ns = 0
     unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
     copy.commit_seeks = copies.commit_seeks[copy.target_disk] * count_objects(copies, copy.written_bytes // copy.weight)
     copy.commit_ns = int(unwritten_rounds * copy.commit_seeks * copies.seek_ns[copy.target_disk])
@@ -515,7 +521,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     if not copy.needs_decoding:
         _apply_stalls(copies, copy)
     elif copy.phase == STREAMING:
-        _add_write_waits(copies, copy, first_write_leg, pause_ns)
+        _add_write_waits(table, copies, copy, first_write_leg, pause_ns)
 
 
 def start_write(table: Table, copies: Copies, copy: Copy) -> None:
@@ -602,7 +608,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
         return copy.transfer_end_ns + copy.decode_ns - copies.settings.lead_ns
     copy.transfer_end_ns += copy.commit_ns
     if copy.phase == STREAMING:
-        copy.transfer_end_ns += copy.between_ns + copy.decode_ns + copy.write_ns
+        copy.transfer_end_ns += copy.between_ns + copy.decode_ns + copy.write_ns + copy.write_wait_ns
     end_ns = copy.transfer_end_ns + copy.idle_ns
     if not copies.settings.is_dispatch_periodic:
         return end_ns
