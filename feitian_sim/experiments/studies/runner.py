@@ -224,6 +224,12 @@ class _Runner:
         ACTIVITY.step = "summarizing the results"
         return [outcomes.get(task.folder) for task in tasks]
 
+    def _list_presets(self) -> list[str]:
+        """Return the preset that the scenario extends. A plan of an older version names it only for each key."""
+        if self._provenance.preset:
+            return [self._provenance.preset]
+        return sorted({*self._provenance.preset_keys.values()})
+
     def _restore_presets(self, task: Job[Any]) -> Job[Any]:
         """Return the task with the origins of its settings, which the stored copy of a scenario does not have."""
         if isinstance(task, Task) and (provenance := self._request.provenance) is not None:
@@ -361,7 +367,7 @@ class _Runner:
     def _describe_setup(self, study: Study) -> Setup:
         scenarios = [variant.scenario for variant in study.variants.values()]
         return Setup(
-            presets=[self._provenance.preset] if self._provenance.preset else [],
+            presets=self._list_presets(),
             is_batched=self._kind.injects_incidents or any(map(list_batched, scenarios)),
             has_incident=self._kind.injects_incidents
             or any(scenario.faults or scenario.operations for scenario in scenarios),
