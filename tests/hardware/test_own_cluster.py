@@ -157,7 +157,7 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
     ["{}", "{placement: random}", pytest.param("{model: batched}", marks=pytest.mark.slow), "{redundancy: rs-2-1}"],
 )
 def test_each_machine_starts_at_its_fill(tmp_path, pangu):
-    text = text_of(tmp_path, f"pangu: {pangu}")
+    text = text_of(tmp_path, f"pangu: {pangu}", rows=LIST.replace("north,,", "north,D,"))
     assert not [warning for warning in load_text(text, tmp_path).warnings if "fill" in warning.message]
     use = run(tmp_path, text).table("hardware.disk_use").tail(6)
     assert np.array(use["used_bytes"] / use["capacity_bytes"]) == pytest.approx([0.6, 0.4, 0.2, 0.3, 0.3, 0.4], abs=0.01)

@@ -11,13 +11,13 @@ COUNT_PLATFORMS = """
 import gc
 from feitian_sim.experiments.runs import single_run
 from feitian_sim.experiments.runs.progress import ProgressReporter
-from feitian_sim.kernel import no_collection
+from feitian_sim.kernel import disable_gc
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.scenario import load_text
 
 single_run._FREE_AFTER_S = single_run._COST_MULTIPLE = 0
 loaded = load_text("{name: bare, duration: 1s, cluster: {racks: 1, machines_per_rack: 2}}")
-with no_collection():
+with disable_gc():
     for run in range(2):
         single_run.run_once(loaded, run, ProgressReporter(None, 2, 1.0))
         print(sum(type(candidate) is Kuafu for candidate in gc.get_objects()))

@@ -125,8 +125,8 @@ def test_a_signal_in_a_destructor_ends_the_compilation_at_its_next_step(number, 
 
 HOLD_LOCK = """
 import pathlib, sys
-from feitian_sim.kernel.jit.cache import using_cache
-with using_cache(pathlib.Path(sys.argv[1])):
+from feitian_sim.kernel.jit.cache import use_cache
+with use_cache(pathlib.Path(sys.argv[1])):
     print(flush=True)
     sys.stdin.read()
 """

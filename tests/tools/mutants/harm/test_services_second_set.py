@@ -127,7 +127,7 @@ def test_rows_cannot_be_read_after_a_crash_at_the_end_of_a_compaction() -> None:
         (first,) = served.partition._tree.files
         namespace, path = harness.cell.core.context.state.namespace, served.context.folder + first.name
         served.write(*[Write("update", key, (("b", "x" * 50),)) for key in keys])
-        harness.run_until(lambda: all(name != path for _, files in namespace.made() for name, _ in files))
+        harness.run_until(lambda: all(name != path for _, files in namespace.list_directories() for name, _ in files))
         served.context.owner.kill()
         found = harness.load().answer(ReadRows(keys[:1]))
         return found and sorted(found.rows[0])
