@@ -276,15 +276,19 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
     compare = partial(Comparison, policy=policy)
     loads = select_simulated_loads(design.loaded.scenario).values()
     losses = {loss.unit: loss for loss in assessment.incidents[clients.level]}
-    typical = max(losses.values(), key=lambda loss: loss.weight)
+    units = design.losses.units[clients.level]
+    capacity_bytes = dict(zip(units.names, units.sum(design.losses.fills.capacity_bytes).tolist(), strict=True))
     phases: list[tuple[str, str, str | None, float, dict[str, float], float | None]] = [
         ("before", "", None, 2.0 * START_S, clients.p99_before_s, clients.throughput_before_per_s)
     ]
     if all(loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) for loss in losses.values()):
-        others = [unit for unit in design.losses.units[clients.level].names if unit != clients.unit]
+        others = [unit for unit in units.names if unit != clients.unit]
         others = [unit for unit in others if unit not in losses] or others
         for unit in (*(random.sample(others, 1) if random else ()), clients.unit):
             incident = f"{clients.level}={unit}"
+            # A unit that the table has not lost is represented by one of its size.
+            peers = [loss for name, loss in losses.items() if capacity_bytes[name] == capacity_bytes[unit]]
+            typical = max(peers, key=lambda loss: loss.weight)
             at_risk_s = losses.get(unit, typical).at_risk_s
             run = partial(runs.read_metric, AT_RISK, incident, at_risk_s)
             yield compare(quantity="repair time", subject=incident, value=at_risk_s, run=run)
