@@ -23,7 +23,7 @@ faults:
   duration: 1d
   target: {machine: r5/m0}
 question: How do 6 servers of ceph version 16.2.15 on slow links recover from a crash?
-runs: 3
+runs: 10
 validation:
   source: ceph version 16.2.15 on this project's testbed, recorded in testbed-ceph-12-5.csv
   quick: false
@@ -38,6 +38,9 @@ validation:
     recording: {file: testbed-ceph-12-5.csv, quantity: repair-rate}
     tolerance: 25%
     source: ceph version 16.2.15
+    known_gap:
+      simulated: 825kB/s
+      reason: "The rate depends on the map and on the order of the backfills, and the real ones were not recorded. No other cause was found."
   - quantity: client throughput before the event
     class: recorded
     recording: {file: testbed-ceph-12-5.csv, quantity: clients-before}
