@@ -136,7 +136,8 @@ def draw_cluster(seed: int, number: int, folder: Path) -> tuple[Loaded, list[str
     policies = [first, random.choice([policy for policy in _POLICIES if policy != first])]
     path = folder / "cluster.yaml"
     path.write_text(json.dumps(_draw_scenario(random, _MIXES[number % len(_MIXES)])))
-    return load(path, seed=1000 * seed + number, lint=False), policies, random.choice(["rack", "rack", "machine"])
+    level = random.choice(["rack", "rack", "machine", "disk"])
+    return load(path, seed=1000 * seed + number, lint=False), policies, level
 
 
 def _draw_scenario(random: Random, mix: Sequence[tuple[str, bool]]) -> dict[str, Any]:
@@ -289,9 +290,12 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
             # A unit that the table has not lost is represented by one of its size.
             peers = [loss for name, loss in losses.items() if capacity_bytes[name] == capacity_bytes[unit]]
             typical = max(peers, key=lambda loss: loss.weight)
-            at_risk_s = losses.get(unit, typical).at_risk_s
+            loss = losses.get(unit, typical)
+            at_risk_s = loss.at_risk_s
             run = partial(runs.read_metric, AT_RISK, incident, at_risk_s)
-            yield compare(quantity="repair time", subject=incident, value=at_risk_s, run=run)
+            yield compare(
+                quantity="repair time", subject=incident, value=None if loss.withheld_reason else at_risk_s, run=run
+            )
         phases.append(("repair", "repair_", incident, at_risk_s, clients.p99_repair_s, clients.throughput_repair_per_s))
     for phase, prefix, lost, expected_s, p99_s, throughput_per_s in phases:
         for config in loads:

@@ -4,19 +4,25 @@ Each loss is first simulated beside the mean of the loads, which is cheap and co
 hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again beside
 requests, as in a run, and those that are nearly as long keep their proportion to it. A much shorter repair has another
 bottleneck, and is simulated again in the same way.
+
+If requests pile up beside the repair, its time depends on the length of their windows. As in a run, the sample is then
+refined once, and the time is withheld if that does not suffice.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import RepairOutcome, UnitLoss
 from feitian_sim.experiments.assessment.observed import reload_steady
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.studies.incidents import MAX_DOUBLINGS, choose_window_s
+from feitian_sim.experiments.studies.request_budget import choose_request_budget
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.measures.shortfall import Shortfall, format_remedy
+from feitian_sim.pangu.batched.shortfalls import REFINEMENT
 from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 
 #: The requests for timing a repair, which needs fewer than a percentile does.
@@ -26,6 +32,17 @@ _MIN_REQUESTS_WITH_WRITES = 50_000
 _REQUESTS_PER_CLIENT = 200
 #: A repair that takes at least this share of the time of another is slowed by requests as that one is.
 _SIMILAR_RATIO = 0.85
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Timing:
+    """The time of one repair beside requests."""
+
+    #: A lower bound if the repair has not ended.
+    at_risk_s: float
+    has_ended: bool
+    #: Why the sample of requests does not support the time, if so.
+    shortfall: Shortfall | None
 
 
 def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tuple[UnitLoss, ...]:
@@ -41,13 +58,17 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
     names = sorted(repaired, key=lambda name: -repaired[name].at_risk_s)
     while names:
         longest = repaired[names[0]]
-        at_risk_s, has_ended = _time_beside_requests(design, longest, names[0])
+        timing = _time_beside_requests(design, longest, names[0], count_timing_requests(design))
+        if timing.shortfall is not None:
+            refined_budget = REFINEMENT * choose_request_budget(design.loaded, ())
+            timing = _time_beside_requests(design, longest, names[0], refined_budget)
+        reason = "" if timing.shortfall is None else f"{timing.shortfall.reason}: {format_remedy(timing.shortfall)}"
         waiting_s = _find_waiting_s(longest)
-        ratio = max(0.0, at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
+        ratio = max(0.0, timing.at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
         while names and repaired[names[0]].at_risk_s >= _SIMILAR_RATIO * longest.at_risk_s:
             name = names.pop(0)
-            outcome = repaired[name].outcome if has_ended else RepairOutcome.UNFINISHED
-            losses[name] = replace(_stretch(repaired[name], ratio), outcome=outcome)
+            outcome = repaired[name].outcome if timing.has_ended else RepairOutcome.UNFINISHED
+            losses[name] = replace(_stretch(repaired[name], ratio), outcome=outcome, withheld_reason=reason)
     return tuple(losses.values())
 
 
@@ -64,24 +85,24 @@ def _count_closed_clients(design: Design) -> int:
     return sum(load.client_count(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
 
 
-def _time_beside_requests(design: Design, loss: UnitLoss, name: str) -> tuple[float, bool]:
-    """Return the seconds at risk after the loss of the unit of this full name, and whether its repair has ended."""
+def _time_beside_requests(design: Design, loss: UnitLoss, name: str, request_budget: int) -> _Timing:
+    """Time the repair after the loss of the unit of this full name."""
     design.notify(f"timing the repair of {loss.level.replace('_', ' ')} {loss.unit} beside requests")
     steady = reload_steady(design.loaded, lint=False)
     for doublings in range(MAX_DOUBLINGS + 1):
         raise_if_requested()
         window_s = choose_window_s(loss.at_risk_s) * 2**doublings
-        at_risk_s = design.runs.time_repair(
+        at_risk_s, shortfall = design.runs.time_repair(
             design.losses.create_fault(loss.level, name),
             design.losses.balanced_table,
             select_simulated_loads(steady.scenario),
             steady_writers=steady.steady_writers,
-            request_budget=count_timing_requests(design),
+            request_budget=request_budget,
             window_ns=round(window_s * SECOND),
         )
         if at_risk_s is not None:
-            return at_risk_s, True
-    return window_s, False
+            return _Timing(at_risk_s=at_risk_s, has_ended=True, shortfall=shortfall)
+    return _Timing(at_risk_s=window_s, has_ended=False, shortfall=None)
 
 
 def _find_waiting_s(loss: UnitLoss) -> float:

@@ -302,13 +302,15 @@ def _find_maxima(losses: Sequence[UnitLoss]) -> tuple[Cell, Cell, Cell]:
     """Return the longest time at risk, the longest time on the last copy, and the fullest disk."""
     at_risk = _create_time_cell(max(loss.at_risk_s for loss in losses), losses)
     last_copy = _create_time_cell(max(loss.last_copy_s for loss in losses), losses)
-    return at_risk, last_copy, replace(at_risk, value=max(loss.fullest_ratio for loss in losses))
+    return at_risk, last_copy, replace(at_risk, value=max(loss.fullest_ratio for loss in losses), reason="")
 
 
 def _create_time_cell(time_s: float, losses: Sequence[UnitLoss]) -> Cell:
     outcome = _find_worst_outcome(loss.outcome for loss in losses)
+    withheld_reason = next((loss.withheld_reason for loss in losses if loss.withheld_reason), "")
     return Cell(
-        value=time_s if outcome in _TIMED_OUTCOMES else None,
+        value=time_s if outcome in _TIMED_OUTCOMES and not withheld_reason else None,
+        reason=withheld_reason,
         is_lower_bound=outcome is RepairOutcome.UNFINISHED,
         outcome=outcome,
     )

@@ -28,12 +28,19 @@ def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
 
     The budget never exceeds the default. There is no override without a load, or if the scenario states a budget.
     """
+    assert loaded.scenario.pangu is not None
+    budget = choose_request_budget(loaded, values)
+    return [] if budget == loaded.scenario.pangu.request_budget else [f"pangu.request_budget={budget}"]
+
+
+def choose_request_budget(loaded: Loaded, values: Iterable[str]) -> int:
+    """Return the budget of :func:`list_budget_settings`, or that of the scenario if there is no override."""
     scenario = loaded.scenario
     assert scenario.pangu is not None
     default = PanguConfig.model_fields["request_budget"].default
     loads = select_simulated_loads(scenario).values()
     if not loads or scenario.pangu.request_budget != default:
-        return []
+        return scenario.pangu.request_budget
     rates = _sum_arrival_rates(scenario)
     total_rate = sum(rates.values())
     percentile = max((PERCENTILES.get(name.rpartition(".")[2], 0.0) for name in values), default=0.0)
@@ -47,7 +54,7 @@ def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
     placement = loaded.create_policy("pangu.placement")
     if rates["write"] and not (placement and placement.computes):
         needs.append(total_rate * _HEARTBEATS * scenario.pangu.heartbeat.every / SECOND)
-    return [f"pangu.request_budget={min(round(max(needs)), default)}"]
+    return int(min(round(max(needs)), default))
 
 
 def _sum_arrival_rates(scenario: Scenario) -> dict[str, float]:

@@ -413,10 +413,11 @@ class BatchedRuns:
         steady_writers: Collection[str],
         request_budget: int,
         window_ns: int,
-    ) -> float | None:
+    ) -> tuple[float | None, Shortfall | None]:
         """Return the seconds at risk of :meth:`follow_loss`, but beside the simulated requests of steady ``loads``.
 
-        Returns None if the repair takes longer than ``window_ns``, over which ``request_budget`` is spread.
+        The seconds are None if the repair takes longer than ``window_ns``, over which ``request_budget`` is spread. The
+        second value is a shortfall if that budget does not support the time.
         """
         self._plugin_state.reset()
         loaded = self._loaded
@@ -429,7 +430,7 @@ class BatchedRuns:
                 watch = LossWatch(sim)
                 datacenter, cell = self._start_alone(sim, table, {}, on_log=None)
                 cell.enable_splitting(self.layout)
-                Requests(
+                requests = Requests(
                     datacenter,
                     cell,
                     self.layout,
@@ -444,10 +445,11 @@ class BatchedRuns:
                 )
                 faults.install(sim, datacenter, cell.daemons, [loss])
                 at_risk_s = watch.time_repair(cell, start_ns=start_ns, window_ns=window_ns)
+            shortfall = find_shortfall(requests.find_copy_shortfalls(), "pangu.time_at_risk_s")
             cell.dissolve()
-            del sim, watch, datacenter, cell
+            del sim, watch, datacenter, cell, requests
             gc.collect(0)
-        return at_risk_s
+        return at_risk_s, shortfall
 
     @cached_property
     def _caches(self) -> SteadyCaches | None:

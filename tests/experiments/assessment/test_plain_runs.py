@@ -11,8 +11,10 @@ import pytest
 from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Section
+from feitian_sim.experiments.assessment.model import Assessment, Section
 from feitian_sim.experiments.assessment.observed import observe, reload, reload_steady
+from feitian_sim.experiments.assessment.repair_times import time_losses
+from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.scenario import Loaded, load
 from tests.support.layouts import find_room
 from tests.tools.assessment_runs import compare_with_runs
@@ -158,6 +160,40 @@ def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> 
     loss = "faults=[{kind: machine-loss, at: 60s, target: {rack: r10, mode: all}}]"
     done = observe(loaded, 0, [loss, "duration=30min", "baseline=false", "pangu.request_budget=10000"])
     assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
+
+
+def load_overloading_writes(folder: Path, request_budget: int) -> Loaded:
+    """The disks serve these writes, but not beside a repair. With all requests, the repair takes 730 to 990 s."""
+    cluster = {"racks": 10, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}
+    pangu = {"placement": "two-choices", "chunk_size": "64MB", "dataset": {"fill": "10%"}}
+    pangu |= {"heartbeat": {"timeout": "10s"}, "request_budget": request_budget}
+    reads = {"kind": "read", "read_size": "250kB", "think": "50ms", "clients": 5}
+    writes = {"kind": "write", "file_size": "8MB", "arrival": {"kind": "poisson", "rate": "7.72/s"}}
+    return load_scenario(folder, cluster, pangu, reads, writes)
+
+
+def test_a_run_withholds_the_time_of_a_repair_beside_a_shortened_backlog(tmp_path: Path) -> None:
+    loss = "faults=[{kind: machine-loss, at: 60s, target: {rack: r0, mode: all}}]"
+    done = observe(load_overloading_writes(tmp_path, 20_000), 0, [loss, "duration=20min", "baseline=false"])
+    assert "pangu.time_at_risk_s" not in done.record.metrics
+    assert "pangu.repair_write_latency_s.p99" not in done.record.metrics
+
+
+@pytest.mark.parametrize(("request_budget", "is_withheld"), [(10_000, True), (100_000, False)])
+def test_the_table_refines_a_repair_beside_a_backlog_or_withholds_its_time(
+    tmp_path: Path, request_budget: int, is_withheld: bool
+) -> None:
+    loaded = load_overloading_writes(tmp_path, request_budget)
+    assumptions = describe_assumptions(loaded, "rack")
+    losses = time_losses(Design(loaded), "rack", {"r0": 1.0})
+    cells = list_cells([Assessment(incidents={"rack": losses})], assumptions)
+    assert cells["design.worst_fill_ratio"].value is not None
+    for name in ("design.rack_at_risk_s", "design.worst_at_risk_s"):
+        if is_withheld:
+            assert cells[name].value is None
+            assert "raise pangu.request_budget" in cells[name].reason
+        else:
+            assert 730 <= cells[name].value <= 990
 
 
 def test_the_mean_of_a_load_does_not_decide_which_disk_a_repair_fills(tmp_path: Path) -> None:

@@ -203,6 +203,28 @@ def test_a_backlog_that_windows_shorten_gives_lower_bounds_unless_it_drains():
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("read_size", "slow_rate"), [("4MiB", "419MB/s"), ("64KiB", "6.5MB/s")])
+@pytest.mark.parametrize(("open_rate", "clients", "is_backlog"), [(640, 1, True), (32, 64, False)])
+def test_beside_a_closed_load_only_the_requests_of_an_open_load_are_a_backlog(
+    read_size, slow_rate, open_rate, clients, is_backlog
+):
+    """One of 32 disks serves 10 reads a second. Closed clients gather there, but only 20 open reads a second pile up."""
+    open_load = f"{{kind: read, name: open, read_size: {read_size}, arrival: {{kind: poisson, rate: {open_rate}/s}}}}"
+    closed_load = f"{{kind: read, name: closed, read_size: {read_size}, clients: {clients}, think: 100ms}}"
+    settings = [
+        "duration=120s",
+        f"cluster.machine.disk={{_replace: true, read_bandwidth: {slow_rate}, seek: 1us}}",
+        "pangu.dataset.bytes=1TB",
+        f"load=[{open_load}, {closed_load}]",
+        "pangu.request_budget=4000",
+        "faults[0].factor=10",
+    ]
+    result = build(load_text(SLOW_DISK, overrides=settings)).run()
+    messages = [*result.warnings, *(shortfall.reason for shortfall in result.shortfalls)]
+    assert any("backlog" in message.lower() for message in messages) == is_backlog
+
+
+@pytest.mark.slow
 def test_a_small_sample_withholds_only_the_tail():
     """Of 4,000 requests about 200 are writes."""
     writes = {"kind": "write", "file_size": "4KiB", "arrival": {"kind": "poisson", "rate": "5/s"}}

@@ -183,7 +183,7 @@ class RequestHardware:
         self._busy_ns = np.zeros(len(links.capacity))
         self._bytes = np.zeros(len(links.capacity), dtype=np.int64)
         self._disk_bytes = np.zeros(2, dtype=np.int64)
-        self.backlogs = Backlogs(len(links.capacity))
+        self.backlogs = Backlogs(len(links.capacity), lane_count=len(cell.scheduler.copies.lanes))
         # The work of requests and copies that each link has served up to ``_served_until_ns``.
         self._served_ns = np.zeros(len(links.capacity))
         self._served_until_ns = 0
@@ -406,7 +406,10 @@ class RequestHardware:
         self.mean.observe(span_ns, requests, work, flows)
         self._busy_ns += weight * busy_ns
         self._capacity_check.add_requests(busy_ns, service_ns=self._service_ns, weight=weight)
-        self.backlogs.add_window(traffic, flows, busy_ns, weight=weight, from_ns=self._served_until_ns)
+        is_copying = self._cell.scheduler.copies.lanes["active"] > 0
+        self.backlogs.add_window(
+            traffic, flows, busy_ns, weight=weight, from_ns=self._served_until_ns, is_copying=is_copying
+        )
         self._serve()
         queued_ns = np.maximum(traffic.machines["free_ns"] - progress.now_ns, 0)
         self.proxy_busy_s += weight * (traffic.machines["work_ns"] + self._proxy_queued_ns - queued_ns) / SECOND

@@ -52,7 +52,7 @@ from feitian_sim.pangu.batched.loads.sample_size import find_small_samples
 from feitian_sim.pangu.batched.loads.skipped_calls import SkippedCalls, find_timeouts_ns
 from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.batched.requests import loop, state, timers
-from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, UNTESTED_LOAD
+from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, TIMED_LANES, UNTESTED_LOAD
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
@@ -787,25 +787,33 @@ class Requests:
         """At the end of the run, yield what its windows do not support."""
         if not self.has_skipped:
             return
+        yield from self.find_copy_shortfalls()
         overload = self._find_overload()
         if reason := self._find_transient(overload.queued_count if overload else 0) or self._find_unmoved_bytes(tables):
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=REQUEST_METRICS)
             return
         lasting_ns = overload.extrapolated_ns if overload else 0.0
-        if self._decides_tail(self.hardware.backlogs.sum_extrapolated_ns() - lasting_ns):
+        if self._is_significant(self.hardware.backlogs.sum_extrapolated_ns() - lasting_ns):
             reason = "a disk or link is overloaded for a while, and the simulated windows shorten its backlog"
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="pangu.*_latency_s.p99*")
         yield from find_small_samples(tables, self._loads)
 
-    def _decides_tail(self, backlogged_ns: float) -> bool:
-        """Return whether so much work, extrapolated from backlogs, makes p99 depend on the length of the windows."""
-        # The queues of closed loads do not grow, and disks that are overloaded on average have their own warning.
-        is_checked = not self._closed and self._max_offered <= TESTED_BUSY
+    def find_copy_shortfalls(self) -> Iterator[Shortfall]:
+        """Yield a shortfall for each kind of copy that has so far competed with a backlog that the windows shorten."""
+        for lane, name, metrics in TIMED_LANES:
+            if self._is_significant(self.hardware.backlogs.beside_copies_ns[lane]):
+                reason = f"requests pile up beside the {name} and slow it, but the simulated windows shorten that backlog"
+                yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=metrics)
+
+    def _is_significant(self, backlogged_ns: float) -> bool:
+        """Return whether so much work, extrapolated from backlogs, makes results depend on the length of the windows."""
+        # Disks that are overloaded on average have their own warning.
+        is_checked = self._max_offered <= TESTED_BUSY
         return is_checked and backlogged_ns > _MAX_TAIL_BIAS * self.hardware.sum_work_ns()
 
     def _find_overload(self) -> Overload | None:
         overload = self.hardware.backlogs.find_overload()
-        return overload if overload and self._decides_tail(overload.extrapolated_ns) else None
+        return overload if overload and self._is_significant(overload.extrapolated_ns) else None
 
     def _report_overload(self) -> None:
         """Report a lasting overload as a result: it has no steady state that longer windows could reach."""

@@ -83,14 +83,16 @@ def average_curves(losses: Sequence[UnitLoss]) -> Series:
 
 
 def _collect_losses(column: Column) -> dict[str, list[UnitLoss]]:
-    """Return the losses of all layouts that have a curve, by incident."""
+    """Return the losses of all layouts that have a curve, by incident. An incident with a withheld time is left out."""
     collected: dict[str, list[UnitLoss]] = {}
     for assessment in column.assessments:
         for incident, losses in ({} if isinstance(assessment.incidents, Missing) else assessment.incidents).items():
             for loss in losses:
                 if loss.curve:
                     collected.setdefault(incident, []).append(loss)
-    return collected
+    return {
+        incident: losses for incident, losses in collected.items() if not any(loss.withheld_reason for loss in losses)
+    }
 
 
 def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
@@ -100,7 +102,7 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
         for incident, losses in _collect_losses(design.column).items():
             curves.setdefault(incident, []).append((design, average_curves(losses)))
     if not curves:
-        return Omitted("no loss was simulated")
+        return Omitted("no loss was simulated, or its times are withheld")
     incidents = layout.select(list(curves))
     builder = layout.create_builder(len(incidents), 1.9, columns=2 if len(incidents) == 4 else min(3, len(incidents)))
     builder.label_break = " "
