@@ -25,10 +25,12 @@ _WRITERS = {"kind": "write", "name": "w", "file_size": "8MB", "clients": 24}
 _MINUTE = ("warmup=30s", "duration=90s")
 
 
-def load_scenario(folder: Path, cluster: dict[str, Any], pangu: dict[str, Any], *loads: dict[str, Any]) -> Loaded:
+def load_scenario(
+    folder: Path, cluster: dict[str, Any], pangu: dict[str, Any], *loads: dict[str, Any], **keys: str
+) -> Loaded:
     path = folder / "scenario.yaml"
     scenario = {"name": "test", "duration": "2m", "cluster": cluster, "pangu": {"model": "batched"} | pangu}
-    path.write_text(json.dumps(scenario | {"load": loads}))
+    path.write_text(json.dumps(scenario | {"load": loads} | keys))
     return load(path, lint=False)
 
 
@@ -74,6 +76,26 @@ def test_a_heavy_row_of_a_code_waits_for_clients_when_it_writes(tmp_path: Path, 
     reads = {"kind": "read", "read_size": "4MB", "arrival": {"kind": "poisson", "rate": "240/s"}}
     loaded = load_scenario(tmp_path, cluster, pangu, reads)
     assert sum(time_last_machines(loaded, 14_000)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.08)
+
+
+@pytest.mark.parametrize(
+    ("keys", "reads"),
+    [
+        ({}, {"read_size": "4MB", "arrival": {"kind": "poisson", "rate": "150/s"}}),
+        ({}, {"read_size": "64kB", "arrival": {"kind": "poisson", "rate": "250/s"}}),
+        ({"extends": "ceph"}, None),
+    ],
+    ids=["large reads", "small reads", "ceph"],
+)
+def test_heavy_rows_of_a_code_share_saturated_disks_as_single_rebuilds_do(
+    tmp_path: Path, keys: dict[str, str], reads: dict[str, Any] | None
+) -> None:
+    """Each disk both reads and writes for the repair. Rows that did both at once took 25 to 48 % too long."""
+    cluster = {"racks": 9, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "240GB"}}}
+    pangu = {"redundancy": "rs-4-2", "chunk_size": "16MB", "dataset": {"fill": "10%"}, "repair": {"delay": "0s"}}
+    loads = [] if reads is None else [{"kind": "read"} | reads]
+    loaded = load_scenario(tmp_path, cluster, pangu | {"heartbeat": {"timeout": "10s"}}, *loads, **keys)
+    assert sum(time_last_machines(loaded, 6_750)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.06)
 
 
 def load_small_coded_writes(folder: Path) -> Loaded:

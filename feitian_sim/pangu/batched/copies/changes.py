@@ -115,6 +115,7 @@ def _divide_slots(table: Table, copies: Copies) -> None:
         copy = get_copy_at(copies, position)
         if (
             copy.rounds > 1
+            and copy.phase != WRITING
             and copy.step < 0
             and copies.lanes[copy.lane].sharing_rows < copies.lanes[copy.lane].total_slots
         ):
@@ -191,8 +192,9 @@ def _add_moved_bytes(copies: Copies, copy: Copy, totals: Lane) -> None:
         return
     progress_ratio = measure_progress_ratio(copies, copy, copies.progress.clock_ns)
     done_ratio = 1 - (1 - progress_ratio) * copy.remaining / copy.weight
-    read_ratio = 1.0 if copy.phase == WRITING else done_ratio
-    totals.written_bytes += 0 if copy.phase == READING else int(done_ratio * copy.written_bytes)
+    is_single = copy.weight == 1
+    read_ratio = 1.0 if is_single and copy.phase == WRITING else done_ratio
+    totals.written_bytes += 0 if is_single and copy.phase == READING else int(done_ratio * copy.written_bytes)
     _add_traffic(totals, copy, read_ratio)
 
 

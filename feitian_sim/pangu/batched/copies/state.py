@@ -21,7 +21,7 @@ SOURCE_BITS = 61
 AWAITS_TARGET = 1 << SOURCE_BITS
 #: The most targets that ``Copies.freed_targets`` lists.
 MAX_FREED = 32
-#: Values of ``Copy.phase``. A single piece of a code is read, and then written. All other copies do both at once.
+#: Values of ``Copy.phase``. A rebuild is read, and then written; other copies do both at once (:mod:`.transfers`).
 #: ``FAILING``: see :mod:`.failures`.
 STREAMING, READING, WRITING, FAILING = range(4)
 #: Columns of ``Copies.disk_links``, and the directions of the links of the network.
@@ -238,8 +238,10 @@ class Copy(Record):
     #: The time in which all rounds decode and forward their pieces, and write them on an idle disk; 0 without decoding.
     decode_ns: int
     write_ns: int
-    #: How much longer the writes of a weighted rebuild take than on an idle disk.
+    #: How much longer the writes of a streaming rebuild take than on an idle disk.
     write_wait_ns: int
+    #: Of a rebuild in phases: the expected share of its time in which it reads.
+    read_ratio: float
     #: The seeks with which one real copy is committed after its write, and their time in all rounds on an idle disk.
     commit_seeks: int
     commit_ns: int

@@ -6,6 +6,10 @@ copies. The links run ahead by that lead, so a small copy whose cost is below it
 Each leg of a weighted row has the bytes of all its rounds. It runs as fast as its link allows, while real copies pause
 for their dispatch between rounds; :func:`_interleave` gives the time with these pauses. When a link of the row changes,
 or its share of the slots does, its remaining copies get new legs (:func:`stop_transfer`).
+
+A rebuild reads, decodes and then writes. A weighted row that runs one rebuild at a time does each of these phases for all
+its rounds at once. Such rows meet each other as real rebuilds do, on a longer scale of time. A row that runs several
+rebuilds at once, or has got new legs, *streams* instead: it has the legs of all phases together.
 """
 
 from __future__ import annotations
@@ -286,14 +290,20 @@ def _get_forward_kind(hop: int) -> int:
     return NIC_LINK if hop < 2 else SWITCH_LINK
 
 
+@inlined
+def _count_unwritten_rounds(copy: Copy) -> float:
+    """Return the rounds that a copy has yet to write. A single rebuild writes all, however much it has left to read."""
+    return 1.0 if copy.phase == READING and copy.weight == 1 else copy.rounds
+
+
 def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
     """Add the time in which the gatherer sends the rebuilt piece on, between its decoding and its write.
 
-    A single piece gets these legs with those of its write (:func:`start_write`), so the longer of the two is left out.
+    A rebuild in phases gets these legs with those of its write (:func:`start_write`), so the longer of the two is left out.
     """
     target = int(table.server_of[copy.target_disk])
     size_bytes = copy.written_bytes // copy.weight
-    rounds = 1.0 if copy.phase == READING else copy.rounds
+    rounds = _count_unwritten_rounds(copy)
     links_ns = 0
     for hop in range(_FORWARD_HOPS):
         link = _get_forward_link(copies, copy, target, hop)
@@ -320,7 +330,7 @@ def _compute_write_ns(copies: Copies, copy: Copy, rounds: float) -> int:
 
 
 def _add_write_waits(table: Table, copies: Copies, copy: Copy, first_write_leg: int, pause_ns: float) -> None:
-    """Set ``write_wait_ns`` of a weighted rebuild: its waits for clients and other copies on the target's disk.
+    """Set ``write_wait_ns`` of a streaming rebuild: its waits for clients and other copies on the target's disk.
 
     Each real write follows its reads, so these waits add to the time of the row. ``pause_ns``: the rest of that time.
     Of the other copies, only reads count. Where writes queue behind each other, the time of their legs decides.
@@ -378,6 +388,12 @@ def _add_wait(copy: Copy, wait_ns: float) -> None:
     copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
 
 
+@inlined
+def _has_pauses(copy: Copy) -> bool:
+    """Return whether a copy's legs last through the pauses between its rounds."""
+    return copy.phase == STREAMING and copy.rounds > 1
+
+
 def _estimate_sync_wait_ns(copies: Copies, copy: Copy) -> int:
     """Return how long a copy's sync waits in a queue in order of arrival: for a turn of each other copy on that disk.
 
@@ -393,7 +409,7 @@ def _estimate_sync_wait_ns(copies: Copies, copy: Copy) -> int:
         return 0
     turn_bytes = copies.legs[link.first].access_bytes or copies.settings.disk_quantum_bytes
     # The legs of a weighted row stay on the link during its pauses.
-    turns = link.streams / link.members * (copies.progress.transfer_ratio if copy.rounds > 1 else 1.0)
+    turns = link.streams / link.members * (copies.progress.transfer_ratio if _has_pauses(copy) else 1.0)
     return compute_duration_ns((turns - min(1.0, turns) / 2) * turn_bytes * link.members, link.capacity)
 
 
@@ -481,7 +497,8 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.parallel = max(1.0, int(parallel * _PARALLEL_STEPS) / _PARALLEL_STEPS)
     copy.has_network_legs = copies.progress.has_network_legs
     copy.rounds = copy.remaining / copy.parallel
-    copy.phase = READING if copy.needs_decoding and copy.weight == 1 else STREAMING
+    is_serial = copy.weight == 1 or (copy.parallel == 1.0 and copy.remaining == copy.weight)
+    copy.phase = READING if copy.needs_decoding and is_serial else STREAMING
     copy.transfer_start_ns = get_link_time_ns(copies)
     read_bytes = copy.read_bytes // copy.weight
     round_ns = copies.seek_ns[copy.target_disk] + copy.max_read_bytes * 8e9 / copy.rate_bps
@@ -490,7 +507,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.decode_ns = 0
     copy.write_ns = 0
     copy.write_wait_ns = 0
-    unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
+    unwritten_rounds = _count_unwritten_rounds(copy)
     copy.commit_seeks = copies.commit_seeks[copy.target_disk] * count_objects(copies, copy.written_bytes // copy.weight)
     copy.commit_ns = int(unwritten_rounds * copy.commit_seeks * copies.seek_ns[copy.target_disk])
     if copy.needs_decoding:
@@ -522,26 +539,29 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
         _apply_stalls(copies, copy)
     elif copy.phase == STREAMING:
         _add_write_waits(table, copies, copy, first_write_leg, pause_ns)
+    else:
+        copy.read_ratio = copy.shared_ns / (pause_ns + copy.write_ns + copy.commit_ns)
 
 
 def start_write(table: Table, copies: Copies, copy: Copy) -> None:
-    """Start writing a piece that has been read and decoded."""
+    """Start writing the pieces that have been read and decoded."""
+    piece_bytes = copy.written_bytes // copy.weight
     copy.phase = WRITING
     copy.late_ratio = 0.0
     copy.transfer_start_ns = get_link_time_ns(copies)
-    copy.remaining = 1.0
-    copy.rounds = 1.0
+    copy.remaining = copy.weight
+    copy.rounds = copy.weight
     write_wait_ns = 0
     _add_sync_wait(copies, copy)
     for kind in range(WRITE, HEAD + 1):
         link = int(copies.disk_links[copy.target_disk, kind])
         if link != NO_LINK:
-            number = _start_leg(copies, copy, link, copy.written_bytes, DISK_LINK)
+            number = _start_leg(copies, copy, link, piece_bytes, DISK_LINK)
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
     for hop in range(_FORWARD_HOPS if copies.settings.has_gatherers else 0):
         link = _get_forward_link(copies, copy, int(table.server_of[copy.target_disk]), hop)
         if link != NO_LINK:
-            number = _start_leg(copies, copy, link, copy.written_bytes, _get_forward_kind(hop))
+            number = _start_leg(copies, copy, link, piece_bytes, _get_forward_kind(hop))
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
     copy.shared_ns += write_wait_ns
 
@@ -555,7 +575,7 @@ def _estimate_leg_ns(copies: Copies, copy: Copy, number: int) -> int:
     end_ns = estimate_end_ns(copies.links[leg.link], copies.legs, number, get_link_time_ns(copies))
     leg_ns = end_ns - copy.transfer_start_ns
     own_commit_ns = copy.commit_ns if leg.commit_seeks else 0
-    if copy.rounds > 1:
+    if _has_pauses(copy):
         serial_ns = copy.decode_ns + copy.write_ns + copy.commit_ns - own_commit_ns
         pause_ns = copy.between_ns + serial_ns * (1 - 1 / copy.rounds)
         leg_ns = _interleave(leg_ns, min(leg.alone_ns, leg_ns), pause_ns)
@@ -610,6 +630,8 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     if copy.phase == STREAMING:
         copy.transfer_end_ns += copy.between_ns + copy.decode_ns + copy.write_ns + copy.write_wait_ns
     end_ns = copy.transfer_end_ns + copy.idle_ns
+    if copy.phase == WRITING:
+        end_ns += copy.between_ns
     if not copies.settings.is_dispatch_periodic:
         return end_ns
     if copy.rounds <= 1:
@@ -622,12 +644,25 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
 
 
 def measure_progress_ratio(copies: Copies, copy: Copy, at_ns: int) -> float:
-    """Return the share of a copy's present transfer that is done at ``at_ns``: at a constant rate, if its legs allow."""
-    estimate_next_event_ns(copies, copy)
+    """Return the share of a copy's present transfer that is done at ``at_ns``: at a constant rate, if its legs allow.
+
+    The real rebuilds of a weighted row end one after the other, so its phases count as parts of one transfer.
+    """
+    next_event_ns = estimate_next_event_ns(copies, copy)
+    if copy.phase == STREAMING or copy.weight == 1:
+        return _measure_moved_ratio(copies, copy, at_ns)
+    if copy.phase == READING:
+        return copy.read_ratio * _measure_moved_ratio(copies, copy, at_ns)
+    written_ratio = (at_ns - copy.transfer_start_ns) / max(1, next_event_ns - copy.transfer_start_ns)
+    return copy.read_ratio + (1 - copy.read_ratio) * max(0.0, min(1.0, written_ratio))
+
+
+def _measure_moved_ratio(copies: Copies, copy: Copy, at_ns: int) -> float:
+    """Return the share of the bytes of a copy's present legs that it has moved at ``at_ns``."""
     if at_ns >= copy.transfer_end_ns:
         return 1.0
     # Each of several rounds has a dispatch cost, also the last.
-    span_ns = copy.transfer_end_ns - copy.transfer_start_ns + (copy.dispatch_ns if copy.rounds > 1 else 0)
+    span_ns = copy.transfer_end_ns - copy.transfer_start_ns + (copy.dispatch_ns if _has_pauses(copy) else 0)
     ratio = (at_ns - copy.transfer_start_ns) / max(1, span_ns)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):

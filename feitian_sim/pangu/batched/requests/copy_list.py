@@ -143,7 +143,13 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
     rounds = max(1.0, copy.rounds)
     span_ns = copy.transfer_end_ns - copy.transfer_start_ns
     cycle_ns = span_ns + copy.sync_wait_ns + copy.dispatch_ns
-    if copy.phase != STREAMING:
+    # A weighted row in phases repeats the transfers of its present phase without a pause, and no others.
+    is_in_phases = copy.phase != STREAMING and copy.weight > 1
+    if is_in_phases:
+        if now_ns + copies.settings.lead_ns >= copy.transfer_end_ns:
+            return
+        cycle_ns = span_ns
+    elif copy.phase != STREAMING:
         cycle_ns += copy.decode_ns + (copy.write_ns + copy.commit_ns if copy.phase == READING else copy.shared_ns)
     flow.period_ns = max(1, int(cycle_ns / rounds))
     start_ns = copy.transfer_start_ns - int(stream * _GOLDEN_RATIO % 1 * flow.period_ns)
@@ -170,7 +176,9 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
             flow.short_bytes = max(0, copies.settings.disk_quantum_bytes - copy.commit_seeks * link.positioning_bytes)
             _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)
         return
-    write_ns = span_ns
+    if is_in_phases and copy.phase == READING:
+        return
+    write_ns = int(span_ns / rounds)
     if copy.phase != WRITING:
         flow.from_ns = read_end_ns + int(copy.decode_ns / rounds)
         write_ns = int(min(float(flow.period_ns), (copy.write_ns + copy.commit_ns) / rounds / link.available_ratio))
