@@ -49,7 +49,8 @@ class KeyUpdateAgent:
         self._machine = machine
         self._authorizer = authorizer
         self._resolver = resolver
-        self._known = 0
+        # The version of the latest key updates that this agent has applied.
+        self._applied_version = 0
         self.process = ServerProcess(kuafu, issuing, machine, UPDATES_ROLE, UPDATES_PORT)
         self.process.serve(KeyUpdates, self._on_updates_pushed, NEEDS[KeyUpdates])
         self.process.on_start.append(self._start)
@@ -59,7 +60,8 @@ class KeyUpdateAgent:
         self._caller: ServiceCaller | None = None
         self._checked_ns = -_CHECK_EVERY_NS
         self._authorizer.on_unknown_key[self._machine.name] = self._refresh
-        if self._sim.now:
+        # At time 0 every machine has the initial keys. After a later start, the agent may have missed updates.
+        if self._sim.now > 0:
             send_until_answered(self.process.owner, self._request, _AGAIN_NS, self._apply_updates)
 
     def _refresh(self) -> None:
@@ -73,7 +75,7 @@ class KeyUpdateAgent:
     def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
             self.process.endpoint.call(
-                address, GetKeyUpdates(self._known), _DEADLINE_NS, self._apply_updates, lambda _: None
+                address, GetKeyUpdates(self._applied_version), _DEADLINE_NS, self._apply_updates, lambda _: None
             )
 
     def _request(self, on_reply: OnReply, on_error: OnError, deadline_ns: int = _DEADLINE_NS) -> None:
@@ -84,10 +86,10 @@ class KeyUpdateAgent:
 
     def _on_updates_pushed(self, call: IncomingCall) -> None:
         self._apply_updates(call.message)
-        call.reply(Done(self._known))
+        call.reply(Done(self._applied_version))
 
     def _apply_updates(self, updates: KeyUpdates) -> None:
-        if updates.version > self._known:
-            self._known = updates.version
+        if updates.version > self._applied_version:
+            self._applied_version = updates.version
             self._authorizer.learn(self._machine.name, updates.keyring, updates.revocations)
             self._sim.emit(KeyUpdatesReceived(self._machine.name, updates.version))

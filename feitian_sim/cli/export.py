@@ -129,7 +129,7 @@ def perfetto_command(
     with interruptible():
         if maximum:
             with show_progress(quiet) as listener:
-                repeat_run(stored.results, stored.made, recording.subscribe, listener)
+                repeat_run(stored.results, stored.finished_run, recording.subscribe, listener)
         with show_step("writing the trace", quiet):
             done = write_trace(stored, recording, output, from_s, to_s)
     if recording.left_out:

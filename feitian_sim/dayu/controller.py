@@ -118,7 +118,7 @@ class Controller:
                     and not database.is_leaving(machine)
                     and role.name not in database.list_missing(machine)
                 ):
-                    self._operators.vacate(machine, role.name, noop, is_back=True)
+                    self._operators.vacate(machine, role.name, noop, returns_to_service=True)
 
     def end(self) -> None:
         """Stop this controller because its master has lost, or may have lost, leadership."""
@@ -362,7 +362,7 @@ class Controller:
         def on_install_ended(reply: InstallEnded) -> None:
             # The end of an upgrade must not undo the operator's drain.
             if has_slot and not self._database.is_leaving(machine):
-                self._operators.vacate(machine, role, noop, is_back=True)
+                self._operators.vacate(machine, role, noop, returns_to_service=True)
             note = RecordInstalled(machine, role, version, reply.error)
             self._log.propose(note, partial(on_recorded, reply.error))
 

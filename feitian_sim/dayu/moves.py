@@ -30,8 +30,8 @@ class Operators(Protocol):
         """Return the ordered steps that the subsystems execute to add, drain or decommission a machine."""
         ...
 
-    def vacate(self, machine: str, role: str, done: Callable[[], object], *, is_back: bool = False) -> None:
-        """Drain user workloads from a process before it is stopped; with ``is_back``, return it to service."""
+    def vacate(self, machine: str, role: str, done: Callable[[], object], *, returns_to_service: bool = False) -> None:
+        """Drain user workloads from a process before it is stopped; with ``returns_to_service``, return it to service."""
         ...
 
     def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:

@@ -63,10 +63,10 @@ class PlatformOperators:
         if self._has_pangu and move != "add":
             yield lambda machine, done: self._order(machine, move, done)
 
-    def _vacate_for(self, role: str, is_back: bool, machine: str, done: Callable[[], object]) -> None:
-        self.vacate(machine, role, done, is_back=is_back)
+    def _vacate_for(self, role: str, returns_to_service: bool, machine: str, done: Callable[[], object]) -> None:
+        self.vacate(machine, role, done, returns_to_service=returns_to_service)
 
-    def vacate(self, machine: str, role: str, done: Callable[[], object], *, is_back: bool = False) -> None:
+    def vacate(self, machine: str, role: str, done: Callable[[], object], *, returns_to_service: bool = False) -> None:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
         if not self._owner.alive:
             return
@@ -74,7 +74,7 @@ class PlatformOperators:
         if vacate is None or machine not in [server.name for server in self._context.machines(role)]:
             done()
         else:
-            vacate(self._endpoint, machine, is_back, done)
+            vacate(self._endpoint, machine, returns_to_service, done)
 
     def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""

@@ -13,9 +13,10 @@ if TYPE_CHECKING:
     from feitian_sim.dayu.config import DayuConfig
 
 
-def _first_with_disks(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
-    """The last machine of the first rack with disks."""
-    return (next(rack for rack in layout.for_masters if rack)[-1],)
+def _place_source(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
+    """Return the machine of the package source: the last machine with disks in the first rack that has any."""
+    first_rack = next(rack for rack in layout.for_masters if rack)
+    return (first_rack[-1],)
 
 
 DAYU = Subsystem(
@@ -35,7 +36,7 @@ DAYU = Subsystem(
     invariants="feitian_sim.dayu.invariants:invariants",
     roles={
         MASTER_ROLE: one_per_rack("servers", place=6, has_first_leader=True),
-        SOURCE_ROLE: _first_with_disks,
+        SOURCE_ROLE: _place_source,
         NODE_ROLE: every_server,
     },
     bare=lambda config, layout: every_server(config, layout) if config.bare else (),

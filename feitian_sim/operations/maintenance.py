@@ -56,7 +56,7 @@ class Maintenance:
 
     def _maintain(self, daemon: Daemon) -> Steps:
         self._sim.trace(VacatingStarted, daemon.role, daemon.machine.name)
-        yield self._send_command(daemon, is_back=False)
+        yield self._send_command(daemon, returns_to_service=False)
         self._sim.trace(VacatingEnded, daemon.role, daemon.machine.name)
         yield self._sim.timeout(self.config.duration.sample(self._draws))
         # The restart ends no fault: a process that is dead or paused stays so.
@@ -65,9 +65,9 @@ class Maintenance:
         if daemon.alive:
             daemon.kill()
             daemon.start()
-        yield self._send_command(daemon, is_back=True)
+        yield self._send_command(daemon, returns_to_service=True)
 
-    def _send_command(self, daemon: Daemon, *, is_back: bool) -> CallEvent:
+    def _send_command(self, daemon: Daemon, *, returns_to_service: bool) -> CallEvent:
         done = CallEvent(self._sim)
-        self._vacate(daemon.machine.name, is_back, partial(done.arrived, None))
+        self._vacate(daemon.machine.name, returns_to_service, partial(done.arrived, None))
         return done

@@ -17,7 +17,8 @@ from feitian_sim.runtime.roster import KnownRoster, Roster
 from feitian_sim.runtime.subsystem import Layout, Subsystem, resolve_reference
 
 T = TypeVar("T")
-#: ``vacate(operator, machine, is_back, done)``: drain a machine's process, or return it to service; then call ``done``.
+#: ``vacate(operator, machine, returns_to_service, done)``: drain a machine's process, or return it to service;
+#: then call ``done``.
 Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
 
 

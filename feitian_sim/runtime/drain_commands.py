@@ -9,7 +9,7 @@ from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.runtime.command_facts import CommandApplied, CommandIssued
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 
-#: ``attempt(operator, machine, is_back, on_reply, on_error)``: send the command once.
+#: ``attempt(operator, machine, returns_to_service, on_reply, on_error)``: send the command once.
 Attempt = Callable[[Endpoint, str, bool, OnReply, OnError], object]
 
 
@@ -24,24 +24,24 @@ class DrainCommands:
         self._role = role
         self._attempt = attempt
         # Whether the latest command of each operator for each machine is a return.
-        self._is_back: dict[tuple[Endpoint, str], bool] = {}
+        self._is_latest_a_return: dict[tuple[Endpoint, str], bool] = {}
         self._drained: dict[tuple[Endpoint, str], None] = {}
 
-    def __call__(self, operator: Endpoint, machine: str, is_back: bool, done: Callable[[], object]) -> None:
+    def __call__(self, operator: Endpoint, machine: str, returns_to_service: bool, done: Callable[[], object]) -> None:
         """See :data:`~feitian_sim.runtime.cell_context.Vacate`."""
         key = operator, machine
 
         def attempt(on_reply: OnReply, on_error: OnError) -> None:
-            self._attempt(operator, machine, self._is_back[key], on_reply, on_error)
+            self._attempt(operator, machine, self._is_latest_a_return[key], on_reply, on_error)
 
         def on_answer(_: object) -> None:
-            if is_back and self._is_back[key]:
+            if returns_to_service and self._is_latest_a_return[key]:
                 self._drained.pop(key, None)
             done()
 
-        self._is_back[key] = is_back
+        self._is_latest_a_return[key] = returns_to_service
         self._drained[key] = None
-        operator.sim.trace(CommandIssued, *_describe(self._role, machine, operator.address, is_back))
+        operator.sim.trace(CommandIssued, *_describe(self._role, machine, operator.address, returns_to_service))
         send_until_answered(operator.owner, attempt, SECOND, on_answer)
 
     @property
@@ -50,7 +50,7 @@ class DrainCommands:
         return [machine for _, machine in self._drained]
 
 
-class DrainOrder:
+class StaleDrainFilter:
     """The server's side of :class:`DrainCommands`: rejects an attempt that a later one has overtaken.
 
     That happens while the earlier attempt waits for a CPU to verify its capability.
@@ -62,15 +62,20 @@ class DrainOrder:
         self._latest: dict[tuple[str, str], int] = {}
 
     def admit(self, call: IncomingCall, machine: str, epoch: int = 0) -> bool:
-        """Return whether to apply the command in ``call``, whose message has ``is_back``; otherwise fail the call."""
+        """Return whether to apply the command in ``call``; otherwise fail the call.
+
+        The message of the call must have the field ``returns_to_service``.
+        """
         key = call.sender, machine
         if call.request.number < self._latest.get(key, 0):
             call.fail("a later command has been applied")
             return False
         self._latest[key] = call.request.number
-        call.server.sim.trace(CommandApplied, *_describe(self._role, machine, call.sender, call.message.is_back), epoch)
+        call.server.sim.trace(
+            CommandApplied, *_describe(self._role, machine, call.sender, call.message.returns_to_service), epoch
+        )
         return True
 
 
-def _describe(role: str, machine: str, operator: str, is_back: bool) -> tuple[str, str]:
-    return f"{role} on {machine}, by {operator}", "return" if is_back else "drain"
+def _describe(role: str, machine: str, operator: str, returns_to_service: bool) -> tuple[str, str]:
+    return f"{role} on {machine}, by {operator}", "return" if returns_to_service else "drain"

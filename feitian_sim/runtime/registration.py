@@ -50,8 +50,8 @@ class Worker(Protocol):
         """The message of a heartbeat."""
         ...
 
-    def epoch_in(self, reply: Any) -> int:
-        """The epoch in the answer to a heartbeat, or 0 if the leader does not know the server."""
+    def accept_heartbeat_reply(self, reply: Any) -> int:
+        """Handle the answer to a heartbeat. Return its epoch, or 0 if the leader does not know the server."""
         ...
 
 
@@ -162,7 +162,7 @@ class WorkerRegistration:
             self.register()
 
     def _on_heartbeat_reply(self, sent_ns: int, reply: Any) -> None:
-        epoch = self._worker.epoch_in(reply)
+        epoch = self._worker.accept_heartbeat_reply(reply)
         if epoch and epoch == self.known_to:
             self._on_confirmed(sent_ns)
         else:

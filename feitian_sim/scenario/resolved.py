@@ -85,7 +85,8 @@ def _list_settings(key: str, old: Any, new: Any) -> Iterator[str]:
             yield from _list_settings(f"{key}[{index}]", *items)
     else:
         if isinstance(old, dict) and isinstance(new, str):
-            # A repeated name would keep its options.
+            # A name is short for a mapping. If the old mapping has the same name, setting the name alone would keep the
+            # old options (:mod:`feitian_sim.kernel.settings.merge`), so clear the key first.
             yield f"{key}=null"
         yield format_replacement(key, new)
 

@@ -187,7 +187,7 @@ class AgentServer:
         """Return the heartbeat message for the master."""
         return Beat(self.machine.name, self.incarnation)
 
-    def epoch_in(self, reply: Ack) -> int:
+    def accept_heartbeat_reply(self, reply: Ack) -> int:
         """The master's epoch, or 0 if the agent must re-register."""
         return reply.epoch
 

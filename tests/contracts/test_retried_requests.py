@@ -307,7 +307,7 @@ WITHOUT_SCRIPT = {
     "ecs.master": {
         READS: "Describe",
         REPORTS: "HelloHost BeatHost InstanceBooted InstanceEnded SwitchHost",
-        "each attempt carries the latest command, and DrainOrder drops overtaken ones": "VacateHost",
+        "each attempt carries the latest command, and StaleDrainFilter drops overtaken ones": "VacateHost",
     },
     "odps.master": {READS: "PollQuery", "the record of its query holds the outcome": "CommitQuery"},
     "ace.control": {REPORTS: "Started Report"},

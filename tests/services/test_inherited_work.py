@@ -97,9 +97,9 @@ def test_upgraded_hosts_return_to_service_if_the_commands_of_the_last_master_are
     platform = build(load_text(_UPGRADE))
     vacate = PlatformOperators.vacate
 
-    def lose_returns(*arguments: Any, is_back: bool = False) -> None:
-        if not is_back or platform.sim.now > 150 * SECOND:
-            vacate(*arguments, is_back=is_back)
+    def lose_returns(*arguments: Any, returns_to_service: bool = False) -> None:
+        if not returns_to_service or platform.sim.now > 150 * SECOND:
+            vacate(*arguments, returns_to_service=returns_to_service)
 
     monkeypatch.setattr(PlatformOperators, "vacate", lose_returns)
     assert platform.run().metrics["dayu.completed_count"] == 1

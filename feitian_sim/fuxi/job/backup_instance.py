@@ -15,7 +15,13 @@ from feitian_sim.fuxi.job.instance_table import RUNNING, InstanceTable
 
 def may_have_stragglers(table: InstanceTable, config: BackupConfig) -> bool:
     """Whether enough instances of the task have finished to detect stragglers. All but one always suffice."""
-    return table.finished > 0 and table.running > 0 and table.done >= min(config.finished * table.count, table.count - 1)
+    has_mean_runtime = table.finished > 0
+    if not has_mean_runtime or not table.running:
+        return False
+    required_share = config.finished
+    required_result_count = min(required_share * table.count, table.count - 1)
+    result_count = table.done
+    return result_count >= required_result_count
 
 
 def find_stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: int, now_ns: int) -> list[int]:

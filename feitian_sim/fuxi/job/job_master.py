@@ -158,11 +158,18 @@ class JobMaster:
         self.pool.reconcile(now_ns)
 
     def _process_result(self, machine: int, result: Result, now_ns: int) -> None:
+        """Accept the result of one attempt or retry its instance, and give the worker its next instance.
+
+        A worker may have been given a *batch*: several instances, which it runs one after another without asking again.
+        ``worker.ahead`` holds the instances of the batch that follow the current one.
+        """
         task_number, instance, attempt = result.piece
         task = self.tasks[task_number]
         worker = self.pool.workers.get(result.worker)
-        # The JobMaster's time is used, except within a batch, whose results it receives all at once.
-        ended_ns = result.ended_ns if worker is not None and worker.ahead else now_ns
+        # An attempt ends when its result arrives. But the results of a batch arrive together, so within a batch the
+        # worker's own time is used.
+        is_within_batch = worker is not None and bool(worker.ahead)
+        ended_ns = result.ended_ns if is_within_batch else now_ns
         if worker is not None and worker.instance == instance and worker.attempt == attempt:
             is_backup = task.backups.get(instance) == worker.number
             held_ns = ended_ns - worker.given_ns

@@ -203,7 +203,9 @@ class TaskMaster:
         return self._backup and self.ready and may_have_stragglers(self.table, self._config.backup)
 
     def _ask_speculator(self, now_ns: int) -> Iterable[int]:
+        """Return the running instances that the speculator wants to back up."""
         if not Speculator.is_overridden("choose"):
+            # The built-in speculator reads the instance table and ignores the list, so the list is not built.
             return self.speculator.choose([], now_ns)
         running = {
             worker.instance: RunningInstance(

@@ -336,7 +336,7 @@ class TuboServer:
         self._health = self.core.health(*self._disks())
         return Beat(self.machine.name, self._incarnation, self._health)
 
-    def epoch_in(self, reply: Ack) -> int:
+    def accept_heartbeat_reply(self, reply: Ack) -> int:
         """The FuxiMaster's epoch, or 0 if it requests a new registration."""
         return 0 if reply.resync else reply.epoch
 

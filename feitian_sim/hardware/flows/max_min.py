@@ -42,26 +42,26 @@ def solve(net: Net, members: Ints) -> None:
     flow. A flow with an empty path and no cap gets inf.
     """
     flow_ints, flow_floats = net.flow_ints, net.flow_floats
-    links, demand, growing = _number_used_links(net, members)
-    left = floats(len(links))
-    level, by_level, capped = _cap_levels(net, members)
+    links, total_weight, growing = _number_used_links(net, members)
+    spare_capacity = floats(len(links))
+    level, by_level, capped = _build_cap_heap(net, members)
     heap_share = floats(len(links))
     heap_link = ints(len(links))
     size = 0
     for link in range(len(links)):
-        left[link] = net.capacity[links[link]]
-        size = _push(heap_share, heap_link, size, left[link] / demand[link], link)
+        spare_capacity[link] = net.capacity[links[link]]
+        size = _push(heap_share, heap_link, size, spare_capacity[link] / total_weight[link], link)
     frozen = 0
     while frozen < len(members):
         while capped > 0 and flow_floats[RATE, members[by_level[0]]] >= 0.0:
             capped = _pop(level, by_level, capped)
-        size = _correct(heap_share, heap_link, size, left, demand, growing)
+        size = _refresh_heap_top(heap_share, heap_link, size, spare_capacity, total_weight, growing)
         share = heap_share[0] if size > 0 else inf
         if capped > 0 and level[0] <= share:
             flow = members[by_level[0]]
             flow_floats[RATE, flow] = flow_floats[CAP, flow]
             flow_ints[BOUND, flow] = NONE
-            _leave(net, flow, left, demand, growing)
+            _subtract_frozen_flow(net, flow, spare_capacity, total_weight, growing)
             frozen += 1
             continue
         link = heap_link[0]
@@ -70,7 +70,7 @@ def solve(net: Net, members: Ints) -> None:
             if flow_floats[RATE, flow] < 0.0:
                 flow_floats[RATE, flow] = flow_floats[WEIGHT, flow] * share
                 flow_ints[BOUND, flow] = links[link]
-                _leave(net, flow, left, demand, growing)
+                _subtract_frozen_flow(net, flow, spare_capacity, total_weight, growing)
                 frozen += 1
     for link in links:
         net.link_ints[LOCAL, link] = NONE
@@ -86,7 +86,7 @@ def _number_used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
     for flow in members:
         crossings += net.flow_ints[LENGTH, flow]
     maximum = min(crossings, len(net.capacity))
-    links, demand, growing = ints(maximum), floats(maximum), ints(maximum)
+    links, total_weight, growing = ints(maximum), floats(maximum), ints(maximum)
     used = 0
     paths, link_ints = net.paths, net.link_ints
     for flow in members:
@@ -101,12 +101,12 @@ def _number_used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
                 links[used] = link
                 used += 1
             growing[number] += 1
-            demand[number] += weight
-    return links[:used], demand[:used], growing[:used]
+            total_weight[number] += weight
+    return links[:used], total_weight[:used], growing[:used]
 
 
 @allocating
-def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
+def _build_cap_heap(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
     """Build a heap of the rate-capped flows, ordered by cap divided by weight.
 
     Returns the heap's keys, the flows' positions in ``members``, and the heap's size. Also sets the rate of all
@@ -123,14 +123,16 @@ def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
     return level, by_level, size
 
 
-def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, demand: Floats, growing: Ints) -> int:
+def _refresh_heap_top(
+    heap_share: Floats, heap_link: Ints, size: int, spare_capacity: Floats, total_weight: Floats, growing: Ints
+) -> int:
     """Refresh stale heap entries until the link with the smallest share is on top; return the heap's size."""
     while size > 0:
         link = heap_link[0]
         if growing[link] == 0:
             size = _pop(heap_share, heap_link, size)
             continue
-        share = max(left[link], 0.0) / demand[link]
+        share = max(spare_capacity[link], 0.0) / total_weight[link]
         if share <= heap_share[0]:
             break
         size = _pop(heap_share, heap_link, size)
@@ -138,15 +140,15 @@ def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, deman
     return size
 
 
-def _leave(net: Net, flow: int, left: Floats, demand: Floats, growing: Ints) -> None:
+def _subtract_frozen_flow(net: Net, flow: int, spare_capacity: Floats, total_weight: Floats, growing: Ints) -> None:
     """Subtract a flow whose rate is final from its links' remaining capacity, weight and flow count."""
     paths, link_ints = net.paths, net.link_ints
     first, rate, weight = net.flow_ints[FIRST, flow], net.flow_floats[RATE, flow], net.flow_floats[WEIGHT, flow]
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
         number = link_ints[LOCAL, paths[step]]
         if number != NONE:
-            left[number] -= rate
-            demand[number] -= weight
+            spare_capacity[number] -= rate
+            total_weight[number] -= weight
             growing[number] -= 1
 
 

@@ -452,6 +452,6 @@ class ChunkServer:
             stops_all_writes=stops_all_writes(self._config, machine),
         )
 
-    def epoch_in(self, reply: HeartbeatSeen) -> int:
+    def accept_heartbeat_reply(self, reply: HeartbeatSeen) -> int:
         """Return the master's epoch from a heartbeat reply, or 0 if the master does not know this server."""
         return reply.incarnation if reply.known else 0

@@ -641,7 +641,7 @@ class ChunkRequests:
     ) -> Placement | None:
         """While servers are dead or groups move, return the live servers of a group; None if one cannot be used."""
         context = self._context
-        groups = context.inactive_groups.get(context.stripes is not None)
+        groups = context.get_inactive_groups(of_stripes=context.stripes is not None)
         if groups is None or not context.settled:
             return None
         if (drawn := groups.draw_active(1, self._stream, now_ns, context.repair.groups.list_unfilled)) is None:

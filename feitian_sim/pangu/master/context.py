@@ -84,7 +84,7 @@ class MasterContext:
     #: By server that is being decommissioned: tickets of the requests that wait for its end.
     awaited: dict[int, list[int]] = field(default_factory=dict)
     #: Running balance of missing replicas, valid once ``settled``: those found missing, less those that were restored,
-    #: came back or were deleted. No decision uses it; observers compare it with ``locations``.
+    #: came back or were deleted. Observers compare it with ``locations``; :mod:`.blocked_writes` skips a scan if it is 0.
     missing_balance: int = 0
     orphans: OrphanedReplicas = field(init=False)
     #: By whether they hold stripes; empty if writes never wait for their location.
@@ -208,6 +208,10 @@ class MasterContext:
         """The most pieces of a stripe that the spread rule allows on one machine."""
         rule = self.stripe_policy.rule
         return 1 if rule is None else rule.machine
+
+    def get_inactive_groups(self, *, of_stripes: bool) -> InactiveGroups | None:
+        """Return the inactive groups of stripes, or of replicated chunks; None if writes never wait for their group."""
+        return self.inactive_groups.get(of_stripes)
 
     def explain_stopped_writes(self) -> str:
         """Return why no chunk is created now, if a full disk of a live server stops all writes; otherwise ""."""

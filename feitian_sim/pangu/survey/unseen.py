@@ -1,8 +1,19 @@
-"""Estimates how many more sets of servers, disks or racks a dataset uses than its weighted rows do.
+"""Estimates, from a sample of a dataset, how many distinct sets of servers, disks or racks the whole dataset uses.
 
-The rows are a sample of the dataset. If they repeat sets no more often than random draws from all possible sets would,
-the dataset is taken to draw from all of them. Otherwise the policy uses only some, and their number follows from the sets
-that occur once and twice (Shen, Chao and Lin, Ecology 84, 2003). If no set occurs only once, the rows have them all.
+A *set* is a combination of members that hold the pieces of one chunk, such as the three servers of its replicas. The
+survey of a large dataset places only a sample of the chunks (:class:`~.layout.Layout`), so the whole dataset may use sets
+that are *unseen* in the sample. There are three cases:
+
+1. No set occurs exactly once in the sample. Then the sample is taken to contain all sets.
+2. Sets repeat no more often than random draws from all possible sets would. Then the placement policy is taken to use
+   all possible sets.
+3. Sets repeat more often. Then the placement policy uses only some sets, and their number follows from how many sets
+   occur once and twice (Shen, Chao and Lin, Ecology 84, 2003).
+
+Cases 2 and 3 model the number of occurrences of a set in the sample as a Poisson variable with the mean
+``density * rate``. The *density* is the mean number of occurrences over all sets that the policy uses. The *rate* of a
+set is how likely the set is relative to the average set: a set of fuller members has a higher rate. So a set is unseen
+with the probability ``exp(-density * rate)``.
 """
 
 from __future__ import annotations
@@ -16,45 +27,89 @@ from feitian_sim.kernel import Stream
 
 Floats = npt.NDArray[np.float64]
 #: More repeats than this many standard deviations above chance show that some sets are not used.
-_SIGNIFICANT = 4.0
-#: Random sets whose rates stand for those of all.
-_RATES = 1 << 13
+_SIGNIFICANT_DEVIATIONS = 4.0
+#: The number of random sets whose rates represent the rates of all sets.
+_RATE_SAMPLE_SIZE = 1 << 13
+_BISECTION_STEPS = 24
 
 
 def estimate_unseen(counts: npt.NDArray[np.integer], possible: float, weight: int, loads: Floats, size: int) -> float:
-    """Return the expected number of sets that ``weight`` times as many rows would add.
+    """Return the expected number of sets that occur in the whole dataset but not in the sample.
 
-    ``counts``: how often each set of the rows occurs, all positive. ``possible``: the number of sets that could occur.
-    A set has ``size`` members, and is drawn in proportion to the product of their ``loads``, such as their pieces.
+    - ``counts``: for each set in the sample, how often it occurs; all are positive.
+    - ``possible``: the number of sets that could occur.
+    - ``weight``: the size of the dataset divided by the size of the sample.
+    - ``loads``: how much each member holds, in any unit. A set is drawn in proportion to the product of its loads.
+    - ``size``: the number of members in a set.
     """
-    once = int(np.count_nonzero(counts == 1))
-    if weight == 1 or not once:
+    seen_once_count = int(np.count_nonzero(counts == 1))
+    if weight == 1 or not seen_once_count:
         return 0.0
-    loads = loads[loads > 0] / loads[loads > 0].mean()
-    members = (Stream(0).uniforms(_RATES * size) * len(loads)).astype(np.int64)
-    rates = loads[members].reshape(size, _RATES).prod(axis=0)
+    relative_loads = loads[loads > 0] / loads[loads > 0].mean()
+    rates = _sample_rates(relative_loads, size)
+    draw_count = int(counts.sum(dtype=np.int64))
+    density_if_all_used = draw_count / possible
+
+    # A repeat is a pair of draws that gave the same set, so a set that occurs n times has n * (n - 1) / 2 repeats.
+    sum_of_squared_counts = float(np.einsum("i,i", counts, counts, dtype=np.float64, casting="unsafe"))
+    repeats = (sum_of_squared_counts - draw_count) / 2
+    # Two random draws give the same set with the probability 1 / possible. Uneven loads make that more likely.
+    pair_count = draw_count * (draw_count - 1) / 2
+    unevenness = float((relative_loads * relative_loads).mean()) ** size
+    repeats_by_chance = pair_count / possible * unevenness
+    if repeats <= repeats_by_chance + _SIGNIFICANT_DEVIATIONS * math.sqrt(repeats_by_chance):
+        # Case 2. The whole dataset contains a set with the probability 1 - exp(-weight * density * rate).
+        used_share = float(-np.expm1(-weight * density_if_all_used * rates).mean())
+        return max(0.0, possible * used_share - len(counts))
+
+    # Case 3. Adding 1 keeps the ratio above 0 if no set occurs twice.
+    twice_per_once = (np.count_nonzero(counts == 2) + 1) / seen_once_count
+    density = _fit_density(rates, twice_per_once, min_density=density_if_all_used)
+    unseen_count = seen_once_count * _compute_unseen_per_once(rates, density, weight)
+    return min(unseen_count, max(0.0, possible - len(counts)))
+
+
+def _sample_rates(relative_loads: Floats, size: int) -> Floats:
+    """Return the rates of random sets of ``size`` members: the products of their loads, scaled to a mean of 1."""
+    members = (Stream(0).uniforms(_RATE_SAMPLE_SIZE * size) * len(relative_loads)).astype(np.int64)
+    rates: Floats = relative_loads[members].reshape(size, _RATE_SAMPLE_SIZE).prod(axis=0)
     rates /= rates.mean()
-    draws = int(counts.sum(dtype=np.int64))
-    repeats = (float(np.einsum("i,i", counts, counts, dtype=np.float64, casting="unsafe")) - draws) / 2
-    by_chance = draws * (draws - 1) / 2 / possible * float((loads * loads).mean()) ** size
-    # The mean number of rows for each set that the policy uses.
-    density = draws / possible
-    if repeats <= by_chance + _SIGNIFICANT * math.sqrt(by_chance):
-        return max(0.0, possible * float(-np.expm1(-weight * density * rates).mean()) - len(counts))
-    density = _fit_density(rates, (np.count_nonzero(counts == 2) + 1) / once, density)
-    missed = np.exp(-density * (rates - rates.min()))
-    added = (missed * -np.expm1(-(weight - 1) * density * rates)).sum() / (missed * density * rates).sum()
-    return min(once * float(added), max(0.0, possible - len(counts)))
+    return rates
 
 
-def _fit_density(rates: Floats, twice_per_once: float, low: float) -> float:
-    """Return the mean count, from ``low`` up, at which Poisson counts of these relative ``rates`` have this ratio."""
+def _compute_relative_absence(rates: Floats, density: float) -> Floats:
+    """Return for each rate a value proportional to the probability that the sample lacks a set of that rate.
+
+    The largest value is scaled to 1, which avoids underflow. The scale cancels out, since callers use only ratios.
+    """
+    relative_absence: Floats = np.exp(-density * (rates - rates.min()))
+    return relative_absence
+
+
+def _compute_unseen_per_once(rates: Floats, density: float, weight: int) -> float:
+    """Return the expected number of unseen sets in the dataset for each set that occurs once in the sample."""
+    absent_from_sample = _compute_relative_absence(rates, density)
+    # The rest of the dataset is ``weight - 1`` times as large as the sample.
+    present_in_rest = -np.expm1(-(weight - 1) * density * rates)
+    once_in_sample = absent_from_sample * density * rates
+    return float((absent_from_sample * present_in_rest).sum() / once_in_sample.sum())
+
+
+def _fit_density(rates: Floats, twice_per_once: float, min_density: float) -> float:
+    """Return the density at which ``twice_per_once`` sets are expected to occur twice for each set that occurs once.
+
+    The result is at least ``min_density``. The search is a bisection on a logarithmic scale.
+    """
+    low = min_density
     high = max(low, 2 * twice_per_once / float(rates.min()))
-    for _ in range(24):
-        middle = math.sqrt(low * high)
-        once = rates * np.exp(-middle * (rates - rates.min()))
-        if middle * (rates * once).sum() / 2 < twice_per_once * once.sum():
-            low = middle
+    for _ in range(_BISECTION_STEPS):
+        density = math.sqrt(low * high)
+        # For a Poisson variable, P(1) = P(0) * mean and P(2) = P(1) * mean / 2. Common factors are left out.
+        once_by_rate = rates * _compute_relative_absence(rates, density)
+        expected_once = once_by_rate.sum()
+        expected_twice = density * (rates * once_by_rate).sum() / 2
+        if expected_twice < twice_per_once * expected_once:
+            low = density
         else:
-            high = middle
+            high = density
     return high

@@ -16,7 +16,7 @@ import numpy as np
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.console.packing import Packed, Packer
 from feitian_sim.report.data.machine_views import Ints
-from feitian_sim.report.data.stored_run import StoredRun, is_routine, mask_failures
+from feitian_sim.report.data.stored_run import StoredRun, flag_failed_facts, is_routine
 
 #: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(
@@ -51,7 +51,7 @@ def _choose_rows(columns: Mapping[str, Column], rows: Ints, count: int) -> Ints:
     if len(rows) <= count:
         return rows
     is_kept = np.zeros(len(rows), dtype=np.bool_)
-    is_kept[_evenly(np.flatnonzero(mask_failures(columns)[rows]), count // 2)] = True
+    is_kept[_evenly(np.flatnonzero(flag_failed_facts(columns)[rows]), count // 2)] = True
     slowest = int(count * _SLOWEST_RATIO)
     if "start_s" in columns and slowest:
         is_kept[np.argpartition(columns["start_s"][rows] - columns["time_s"][rows], slowest)[:slowest]] = True
@@ -99,7 +99,7 @@ def _is_trouble(kind: str, columns: Mapping[str, Column]) -> Column:
     if kind == "nuwa.session_lost" and "reason" in columns:
         # A session that its client has closed is no loss.
         return np.asarray(columns["reason"] != "closed")
-    return np.asarray(mask_failures(columns) | bool(_TROUBLE.fullmatch(kind)))
+    return np.asarray(flag_failed_facts(columns) | bool(_TROUBLE.fullmatch(kind)))
 
 
 def _field(name: str, values: Column, times_s: Column, packer: Packer) -> Packed:

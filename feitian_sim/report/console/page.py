@@ -152,8 +152,8 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "name": data.name,
         "question": data.question,
         "seed": data.seed,
-        "run": "" if is_alone else " ".join([*run.made.variant, f"run {run.made.number}"]),
-        "digest": run.made.digest,
+        "run": "" if is_alone else " ".join([*run.finished_run.variant, f"run {run.finished_run.number}"]),
+        "digest": run.finished_run.digest,
         "expectations": _expectations(run),
         "why": shlex.join(reason),
         "duration": _instant(run.duration_s),
@@ -172,7 +172,7 @@ def _expectations(run: StoredRun) -> list[dict[str, Any]]:
     """Return the results of the expectations for this run's variant. Each covers all runs of the variant."""
     summary = run.results.document
     for point in summary.get("points", ()):
-        if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.made.variant):
+        if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.finished_run.variant):
             summary = point
     return [
         {"text": expectation["text"], "held": expectation["ok"], "runs": expectation["runs"]}

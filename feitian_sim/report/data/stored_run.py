@@ -55,21 +55,24 @@ class StoredRun:
     def __init__(self, directory: str | Path, number: int = 0) -> None:
         self.results = Results(directory)
         self.number = number
-        self.made = choose_run(self.results, number)
+        #: The run's folder, variant and digest.
+        self.finished_run = choose_run(self.results, number)
         self._check_files()
         try:
-            about = json.loads((self.made.folder / "summary.json").read_text(encoding="utf-8"))
+            about = json.loads((self.finished_run.folder / "summary.json").read_text(encoding="utf-8"))
             self.duration_s, self.warmup_s = float(about["duration_s"]), float(about["warmup_s"])
         except (OSError, ValueError, KeyError) as error:
-            raise EnvironmentFailure(f"{self.made.folder / 'summary.json'} cannot be read ({error}): {_AGAIN}") from None
+            raise EnvironmentFailure(
+                f"{self.finished_run.folder / 'summary.json'} cannot be read ({error}): {_AGAIN}"
+            ) from None
         #: The facts of each kind, by column.
-        self.facts = {path.stem: _read(path) for path in sorted(self.made.folder.glob("facts/*.parquet"))}
+        self.facts = {path.stem: _read(path) for path in sorted(self.finished_run.folder.glob("facts/*.parquet"))}
         self.tables = Tables(lambda kind: self.facts.get(kind, {}), duration_s=self.duration_s, warmup_s=self.warmup_s)
 
     def _check_files(self) -> None:
         """Check that all files exist, so that a missing table is not mistaken for an absence of events."""
         directory = self.results.directory
-        inside = f"{self.made.folder.relative_to(directory).as_posix()}/"
+        inside = f"{self.finished_run.folder.relative_to(directory).as_posix()}/"
         listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
         for name in (f"{inside}DONE", *listed):
             if not join_inside(directory, name).is_file():
@@ -105,11 +108,11 @@ class StoredRun:
     @cached_property
     def requests(self) -> list[RequestRows]:
         """The ended requests of each workload."""
-        return FactLookup(self.made.folder, self.facts).requests()
+        return FactLookup(self.finished_run.folder, self.facts).requests()
 
     def find_workloads(self, cuts_s: Sequence[float]) -> Iterator[tuple[str, LoadRequests]]:
         """Yield the name and the requests of each row of the table of workloads. Histograms are divided at ``cuts_s``."""
-        return find_workload_requests(self.made.folder, cuts_s)
+        return find_workload_requests(self.finished_run.folder, cuts_s)
 
     @cached_property
     def roles(self) -> dict[str, list[str]]:
@@ -159,14 +162,14 @@ def is_routine(run: StoredRun, kind: str) -> bool:
     return bool(_ROUTINE.fullmatch(kind)) or any(requests.kind == kind for requests in run.requests)
 
 
-def mask_failures(columns: Mapping[str, Column]) -> Column:
-    """Whether each fact of a table reports a failure, by its field ``ok`` or ``error``."""
-    found = np.zeros(len(columns["time_s"]), dtype=np.bool_)
+def flag_failed_facts(columns: Mapping[str, Column]) -> Column:
+    """Return a boolean for each fact of a table: whether its field ``ok`` or ``error`` reports a failure."""
+    is_failed = np.zeros(len(columns["time_s"]), dtype=np.bool_)
     if "ok" in columns:
-        found |= ~columns["ok"].astype(np.bool_)
+        is_failed |= ~columns["ok"].astype(np.bool_)
     if "error" in columns:
-        found |= columns["error"] != ""
-    return found
+        is_failed |= columns["error"] != ""
+    return is_failed
 
 
 def _read(path: Path) -> dict[str, Column]:

@@ -80,7 +80,7 @@ def draw_sequence(directory: Path, run: int, selection: Selection, listener: Lis
     """
     stored = StoredRun(directory, run)
     recording = MessageRecording(*_choose_window(stored, selection))
-    repetition = repeat_run(stored.results, stored.made, recording.subscribe, listener)
+    repetition = repeat_run(stored.results, stored.finished_run, recording.subscribe, listener)
     _check_names(selection, recording)
     addresses = {address for pair in recording.counts for address in pair}
     chosen = {address for address in addresses if selection.includes(recording.get_process(address))}

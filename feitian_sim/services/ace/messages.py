@@ -167,10 +167,10 @@ class Done:
 class DrainRouter:
     """Operator to router: deregister, and reply when all in-flight requests have ended.
 
-    ``is_back``: register again instead.
+    ``returns_to_service``: register again instead.
     """
 
-    is_back: bool = False
+    returns_to_service: bool = False
 
 
 def error_codes_in(answer: object) -> tuple[str, ...]:

@@ -189,12 +189,14 @@ class EcsCell:
         # The hosts that have just come up must register first.
         self._ready.open(partial(self._sim.call_later, SECOND))
 
-    def _vacate(self, operator: Endpoint, machine: str, is_back: bool, on_reply: OnReply, on_error: OnError) -> None:
+    def _vacate(
+        self, operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError
+    ) -> None:
         """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
         finder = self._finders.get(operator)
         if finder is None:
             finder = self._finders[operator] = LeaderFinder(operator, self._election.directory_on(operator.machine))
-        finder.call(VacateHost(machine, is_back), 2 * self.config.hosts.evacuation_timeout, on_reply, on_error)
+        finder.call(VacateHost(machine, returns_to_service), 2 * self.config.hosts.evacuation_timeout, on_reply, on_error)
 
     # Interface for other packages
 

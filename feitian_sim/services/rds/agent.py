@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import Endpoint, IncomingCall
-from feitian_sim.runtime.drain_commands import DrainOrder
+from feitian_sim.runtime.drain_commands import StaleDrainFilter
 from feitian_sim.runtime.retry import OnError, OnReply
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.rds import messages as m
@@ -27,7 +27,7 @@ class DatabaseAgent:
         self.process = process
         self.daemon = process.daemon
         self._program = program
-        self._drain_order = DrainOrder(AGENT_ROLE)
+        self._drain_filter = StaleDrainFilter(AGENT_ROLE)
         self._is_drained = False
         process.serve(m.StopMembers, self._stop, OPERATE)
         process.on_start.append(self._resume)
@@ -36,9 +36,9 @@ class DatabaseAgent:
 
     def _stop(self, call: IncomingCall) -> None:
         """Stop the host's database servers, letting primaries hand over first; reply when all have stopped."""
-        if not self._drain_order.admit(call, self.process.machine.name):
+        if not self._drain_filter.admit(call, self.process.machine.name):
             return
-        if call.message.is_back:
+        if call.message.returns_to_service:
             self._resume()
             call.reply(m.Stopped())
             return
@@ -65,6 +65,6 @@ class DatabaseAgent:
             member.resume()
 
 
-def vacate(operator: Endpoint, machine: str, is_back: bool, on_reply: OnReply, on_error: OnError) -> None:
+def vacate(operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError) -> None:
     """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
-    operator.call(agent_at(machine), m.StopMembers(is_back), _STOP_NS, on_reply, on_error)
+    operator.call(agent_at(machine), m.StopMembers(returns_to_service), _STOP_NS, on_reply, on_error)

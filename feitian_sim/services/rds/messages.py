@@ -226,10 +226,10 @@ class PagesCopied:
 class StopMembers:
     """Operator to agent: stop the host's database servers after handover; they restart with the agent.
 
-    ``is_back``: restart them now instead.
+    ``returns_to_service``: restart them now instead.
     """
 
-    is_back: bool = False
+    returns_to_service: bool = False
 
 
 @record

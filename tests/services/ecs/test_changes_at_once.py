@@ -123,13 +123,13 @@ def test_a_reboot_ends_the_migration_that_it_interrupts(harness: InstanceHarness
 @pytest.mark.parametrize("change", ["migrate", "start"])
 def test_a_late_copy_for_a_snapshot_does_not_fence_the_instance(monkeypatch: pytest.MonkeyPatch, change: str):
     """The first command to copy is delayed, and the instance is meanwhile sent to another host."""
-    copy, copiers = EcsHost._copy, []
+    copy, copiers = EcsHost._serve_copy_disk, []
 
     def late(host: EcsHost, call: Any) -> None:
         copiers.append(host.machine.name)
         host.process.later(2 * SECOND if len(copiers) == 1 else 0, copy, host, call)
 
-    monkeypatch.setattr(EcsHost, "_copy", late)
+    monkeypatch.setattr(EcsHost, "_serve_copy_disk", late)
     harness = InstanceHarness()
     # The first instance occupies the host that copies the disks of stopped instances.
     _, name, client = harness.run(), harness.run(), harness.client

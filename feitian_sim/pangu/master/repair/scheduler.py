@@ -119,17 +119,16 @@ class RepairScheduler:
         return self.slots.may_start(now_ns) and len(self.slots.running) < self.limit
 
     def _search_rank(self, rank: int, waits: list[_Wait], now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
-        """Start the first possible repair of a rank. Add to ``waits`` what each skipped chunk waits for."""
+        """Start the first possible repair of a rank, and return its clone; None if no repair can start.
+
+        Chunks that cannot start are put back in their order. ``waits`` gets one entry for each, which says what the chunk
+        waits for. All ranks of one search share ``waits``, and the search gives up at ``_max_checks`` entries.
+        """
         self._sources.start_rank(rank)
-        skipped = []
+        to_put_back: list[int] = []
         clone = None
         while clone is None and len(waits) < self._max_checks:
-            # A shortcut: skip at once the chunks at the front whose sources are still busy.
-            if count := self._sources.keep_waiting(islice(self.queue.peek(rank), self._max_checks - len(waits))):
-                self._last_wait = _Wait.SOURCE
-                waiting = [chunk for chunk in self.queue.pop(rank, count) if chunk not in self.queue.blocked.chunks]
-                waits += [_Wait.SOURCE] * len(waiting)
-                skipped += waiting
+            if self._skip_chunks_with_busy_sources(rank, waits, to_put_back):
                 continue
             if not (popped := self.queue.pop(rank, 1)):
                 break
@@ -138,17 +137,32 @@ class RepairScheduler:
                 continue
             outcome = self._try_start(chunk, now_ns) if may_repair(chunk) else _Wait.WRITER
             if isinstance(outcome, _Wait):
-                self._last_wait = outcome
-                if chunk not in self.queue.blocked.chunks:
-                    waits.append(outcome)
-                    skipped.append(chunk)
+                self._skip_chunks([chunk], outcome, waits, to_put_back)
             else:
                 clone = outcome
                 if clone.chunk != chunk:
                     # Another piece of its stripe went first.
-                    skipped.append(chunk)
-        self.queue.put_back(rank, skipped)
+                    to_put_back.append(chunk)
+        self.queue.put_back(rank, to_put_back)
         return clone
+
+    def _skip_chunks_with_busy_sources(self, rank: int, waits: list[_Wait], to_put_back: list[int]) -> bool:
+        """Skip the chunks at the front of a rank whose sources are still busy, and return whether there were any.
+
+        This only saves time: it is much cheaper than trying to start each of these chunks again.
+        """
+        remaining_checks = self._max_checks - len(waits)
+        busy_count = self._sources.keep_waiting(islice(self.queue.peek(rank), remaining_checks))
+        if busy_count:
+            self._skip_chunks(self.queue.pop(rank, busy_count), _Wait.SOURCE, waits, to_put_back)
+        return busy_count > 0
+
+    def _skip_chunks(self, chunks: list[int], wait: _Wait, waits: list[_Wait], to_put_back: list[int]) -> None:
+        """Record that popped chunks cannot start. Blocked chunks stay out of the queue until a server has room."""
+        self._last_wait = wait
+        unblocked = [chunk for chunk in chunks if chunk not in self.queue.blocked.chunks]
+        waits.extend([wait] * len(unblocked))
+        to_put_back.extend(unblocked)
 
     def _try_start(self, chunk: int, now_ns: int) -> Clone | _Wait:
         """Start the repair of a chunk and return its clone, or return what the chunk must wait for."""

@@ -25,7 +25,7 @@ from feitian_sim.report.figures.drawing.style import (
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale
-from feitian_sim.report.figures.run.operations import window_edges
+from feitian_sim.report.figures.run.shared_series import window_edges
 
 _SAMPLED = "ecs.sampled"
 _COUNT = Scale(1.0, "")

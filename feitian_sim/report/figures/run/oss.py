@@ -7,7 +7,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import amount
-from feitian_sim.report.figures.run.operations import read_sampled_series
+from feitian_sim.report.figures.run.shared_series import read_sampled_series
 
 _SPACE = "oss.space"
 _BYTES = {

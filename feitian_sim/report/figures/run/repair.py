@@ -12,7 +12,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale, rate
-from feitian_sim.report.figures.run.operations import WINDOWS, read_sampled_series
+from feitian_sim.report.figures.run.shared_series import WINDOWS, read_sampled_series
 
 _RATE = SeriesStyle(GREEN, SOLID)
 _BACKLOG = SeriesStyle(VERMILLION, DASHED)

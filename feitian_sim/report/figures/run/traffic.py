@@ -14,7 +14,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import rate, round_window_s
-from feitian_sim.report.figures.run.operations import WINDOWS, byte_windows
+from feitian_sim.report.figures.run.shared_series import WINDOWS, byte_windows
 
 #: From the machine outwards, then the disks; other classes follow by name.
 _ORDER = ("nic", "rack", "core", "zone", "disk-read", "disk-write")

@@ -234,9 +234,9 @@ class Reconciler:
         self._replace_unhealthy()
         while step := next_step(self.record, dict.fromkeys(available), self._count_in_flight(), rollout.surge):
             if step.leaving:
-                self._take_away(step.leaving, "replaced" if self.record.released_ns else "scaled")
+                self._retire_instances(step.leaving, "replaced" if self.record.released_ns else "scaled")
             if step.new_instances:
-                self._request_instance(step.new_instances)
+                self._request_instances(step.new_instances)
         soaked = [since_ns + rollout.soak for since_ns in self._healthy_ns.values() if now_ns - since_ns < rollout.soak]
         too_late = [since_ns + rollout.healthy_within for since_ns in self._unhealthy_ns.values()]
         if self.record.released_ns:
@@ -283,10 +283,12 @@ class Reconciler:
         staying = dict.fromkeys([instance.name for instance in self.record.staying])
         unhealthy = [name for name, since_ns in self._unhealthy_ns.items() if since_ns <= until_ns and name in staying]
         if unhealthy:
-            self._take_away(tuple(unhealthy), "unhealthy")
+            self._retire_instances(tuple(unhealthy), "unhealthy")
 
-    def _take_away(self, names: tuple[str, ...], reason: str) -> None:
-        record, reported = self.record, []
+    def _retire_instances(self, names: tuple[str, ...], reason: str) -> None:
+        """Mark instances as leaving in the record. Once the record is durable, tell the fleet to remove them."""
+        record = self.record
+        reported = []
         for name in names:
             instance = record.find(name)
             assert instance is not None, f"{name} is in the record"
@@ -297,8 +299,10 @@ class Reconciler:
         leave = [partial(self.fleet.leave, name) for name in names]
         self._change(record, *[partial(self._sim.emit, fact) for fact in reported], *leave)
 
-    def _request_instance(self, count: int) -> None:
-        record, now_ns = self.record, self._sim.now
+    def _request_instances(self, count: int) -> None:
+        """Add ``count`` new instances to the record. Once the record is durable, tell the fleet to start them."""
+        record = self.record
+        now_ns = self._sim.now
         numbers = range(record.last + 1, record.last + 1 + count)
         new = [AppInstance(f"{record.name}-{number}", record.version, now_ns) for number in numbers]
         maximum = record.wanted + self.config.rollout.surge

@@ -15,7 +15,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.discovery import Resolver
-from feitian_sim.runtime.drain_commands import DrainOrder
+from feitian_sim.runtime.drain_commands import StaleDrainFilter
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.named_servers import NamedServers
@@ -58,7 +58,7 @@ class Router:
         self._resolver = resolver
         self._control = control
         self._names = names
-        self._drain_order = DrainOrder(ROUTER_ROLE)
+        self._drain_filter = StaleDrainFilter(ROUTER_ROLE)
         self._serves = serves
         self.process = process = ServerProcess(kuafu, identities, machine, ROUTER_ROLE, ROUTER_PORT)
         self.daemon = process.daemon
@@ -140,9 +140,9 @@ class Router:
     # The operator
 
     def _drain(self, call: IncomingCall) -> None:
-        if not self._drain_order.admit(call, self.process.machine.name):
+        if not self._drain_filter.admit(call, self.process.machine.name):
             return
-        if call.message.is_back:
+        if call.message.returns_to_service:
             self._names.restore(self.process)
             call.reply(m.Done())
             return

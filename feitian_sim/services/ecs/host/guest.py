@@ -74,11 +74,11 @@ class Guest:
         #: Whether its program runs.
         self.is_up = False
         #: Whether it is migrating or shutting down: its disks must not be changed.
-        self.is_moving = False
-        #: Disks that are just being attached or detached.
-        self.plugging = 0
+        self.is_migrating_or_stopping = False
+        #: The number of disks that are being attached or detached.
+        self.disk_changes_in_progress = 0
         #: Sequence number of the last attach or detach command.
-        self.plugged = 0
+        self.last_disk_command_number = 0
         #: Why one of its disks is unusable; empty while all work.
         self.failure = ""
 

@@ -17,7 +17,7 @@ from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.pubsub import Publisher
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import make_admission
-from feitian_sim.runtime.drain_commands import DrainOrder
+from feitian_sim.runtime.drain_commands import StaleDrainFilter
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.pending_calls import PendingCalls
@@ -93,7 +93,7 @@ class EcsMaster(ElectedServer[Term]):
         process.daemon.export("ecs.instances_waiting_count", self._count_waiting_instances)
         for message_class, need in NEEDS.items():
             self.serve(message_class, _serve, need)
-        self.serve(m.VacateHost, partial(_vacate, DrainOrder(HOST_ROLE)), OPERATE)
+        self.serve(m.VacateHost, partial(_vacate, StaleDrainFilter(HOST_ROLE)), OPERATE)
         self.serve(m.HelloHost, _on_hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
         self.serve(m.InstanceBooted, lambda term, call: term.controller.on_instance_booted(call), BE_HOST)
@@ -192,13 +192,13 @@ def _on_hello(term: Term, call: IncomingCall) -> None:
     term.controller.compare(host, call.message)
 
 
-def _vacate(drain_order: DrainOrder, term: Term, call: IncomingCall) -> None:
+def _vacate(drain_filter: StaleDrainFilter, term: Term, call: IncomingCall) -> None:
     order: m.VacateHost = call.message
 
     def reply() -> None:
         if not call.answered:
             call.reply(m.Done())
 
-    if drain_order.admit(call, order.host, term.epoch):
+    if drain_filter.admit(call, order.host, term.epoch):
         term.pending_calls.add(call)
-        term.controller.vacate(order.host, order.is_back, reply)
+        term.controller.vacate(order.host, order.returns_to_service, reply)

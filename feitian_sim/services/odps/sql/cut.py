@@ -52,7 +52,7 @@ from feitian_sim.services.odps.sql.operators import Operator, RowCount
 from feitian_sim.services.odps.sql.pushdown import prune_through_joins, simplify_outer_joins
 from feitian_sim.services.odps.sql.rows import SINGLE, UNKNOWN, PartitionScan, Rows, column, identifier
 from feitian_sim.services.odps.sql.skew import aggregate_classes, normalize
-from feitian_sim.services.odps.sql.stage_writer import Form, StageWriter, charge_select
+from feitian_sim.services.odps.sql.stage_writer import SelectClauses, StageWriter, charge_select
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
 
 if TYPE_CHECKING:
@@ -118,18 +118,18 @@ class _Cutter:
     def answer(self, query: exp.Query) -> None:
         """Plan the stages of a top-level query; the last stage produces its result."""
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
-        rows, form = self._plan_body(query)
-        if (form.order and not query.meta.get("sort_locally")) or form.limit is not None:
-            rows = self._gather_first_rows(rows, form, list(outputs))
-        rows = charge_select(rows, outputs, form)
-        self.writer.end(
-            self.writer.build_select(rows, outputs, form), rows, outputs, min(rows.count, form.limit or rows.count)
+        rows, clauses = self._plan_body(query)
+        if (clauses.order and not query.meta.get("sort_locally")) or clauses.limit is not None:
+            rows = self._gather_first_rows(rows, clauses, list(outputs))
+        rows = charge_select(rows, outputs, clauses)
+        self.writer.add_draft(
+            self.writer.build_select(rows, outputs, clauses), rows, outputs, min(rows.count, clauses.limit or rows.count)
         )
 
     def gather(self, query: exp.Query) -> None:
         """Plan stages that scan the tables, and a final stage that runs the whole query on a single worker."""
         whole, inputs = self._rewrite_undivided(query, single=True)
-        self.writer.end(
+        self.writer.add_draft(
             whole, Rows(None, inputs, {}, SINGLE, UNKNOWN_ROWS, operators=_list_undivided_work(inputs)), {}, UNKNOWN_ROWS
         )
 
@@ -138,46 +138,46 @@ class _Cutter:
         before, written = dict(self._common), len(self.writer.drafts)
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
         try:
-            rows, form = self._plan_body(query)
+            rows, clauses = self._plan_body(query)
         except Unplanned:
             self._common = before
             del self.writer.drafts[written:]
             whole, inputs = self._rewrite_undivided(query, single=True)
-            return self.writer.relation(whole, outputs, inputs, SINGLE, UNKNOWN_ROWS).with_operators(
+            return self.writer.wrap_subquery(whole, outputs, inputs, SINGLE, UNKNOWN_ROWS).with_operators(
                 *_list_undivided_work(inputs)
             )
-        if form.limit is not None:
-            rows = self.writer.nest(self._gather_first_rows(rows, form, list(outputs)), outputs, form)
-            rows = replace(rows, count=min(rows.count, form.limit))
-        elif form.order and query.meta.get("sort_locally"):
-            rows = self.writer.nest(rows, outputs, form)
-        elif form.order and query.meta.get("is_inserted"):
-            rows = self.writer.nest(self._gather_first_rows(rows, form, list(outputs)), outputs, form)
+        if clauses.limit is not None:
+            rows = self.writer.nest(self._gather_first_rows(rows, clauses, list(outputs)), outputs, clauses)
+            rows = replace(rows, count=min(rows.count, clauses.limit))
+        elif clauses.order and query.meta.get("sort_locally"):
+            rows = self.writer.nest(rows, outputs, clauses)
+        elif clauses.order and query.meta.get("is_inserted"):
+            rows = self.writer.nest(self._gather_first_rows(rows, clauses, list(outputs)), outputs, clauses)
         self._common = before
         return replace(rows, places={output: rows.places[output] for output in outputs})
 
-    def _gather_first_rows(self, rows: Rows, form: Form, outputs: list[Expr]) -> Rows:
+    def _gather_first_rows(self, rows: Rows, clauses: SelectClauses, outputs: list[Expr]) -> Rows:
         """Gather the rows on one task instance; with a LIMIT, each sender passes on only its top rows."""
         if rows.spread.single:
             return rows
-        later = [*outputs, *form.order]
-        if form.limit is None:
-            return self.writer.cut(rows, later, single=True)
-        first = replace(form, limit=form.limit + (form.offset or 0), offset=None)
-        return self.writer.cut(rows, later, single=True, form=first, count=min(rows.count, first.limit or 0))
+        later = [*outputs, *clauses.order]
+        if clauses.limit is None:
+            return self.writer.end_stage(rows, later, gather=True)
+        first = replace(clauses, limit=clauses.limit + (clauses.offset or 0), offset=None)
+        return self.writer.end_stage(rows, later, gather=True, clauses=first, count=min(rows.count, first.limit or 0))
 
-    def _plan_body(self, query: exp.Query) -> tuple[Rows, Form]:
-        """Plan a query up to its ORDER BY and LIMIT; return the rows, and those two clauses as a ``Form``."""
+    def _plan_body(self, query: exp.Query) -> tuple[Rows, SelectClauses]:
+        """Plan a query up to its ORDER BY and LIMIT; return the rows, and those two clauses as ``SelectClauses``."""
         if with_ := query.args.get("with_"):
             self._plan_common(query, with_)
         order = tuple(query.args["order"].expressions) if query.args.get("order") else ()
-        form = Form(order=order, limit=_number(query, "limit"), offset=_number(query, "offset"))
+        clauses = SelectClauses(order=order, limit=_number(query, "limit"), offset=_number(query, "offset"))
         if isinstance(query, exp.Select):
-            return self._select(query, order), form
+            return self._select(query, order), clauses
         if isinstance(query, exp.SetOperation):
-            return self._set_operation(query), form
+            return self._set_operation(query), clauses
         if isinstance(query, exp.Subquery):
-            return self.query(query.this), form
+            return self.query(query.this), clauses
         raise Unplanned
 
     def _plan_common(self, query: exp.Query, with_: exp.With) -> None:
@@ -188,7 +188,7 @@ class _Cutter:
             if uses:
                 rows = self.query(common.this)
                 if uses > 1:
-                    rows = self.writer.cut(rows, list(rows.places), exchange="one-to-one")
+                    rows = self.writer.end_stage(rows, list(rows.places), exchange="one-to-one")
                 self._common[common.alias] = rows
 
     def _rewrite_undivided(self, query: exp.Query, *, single: bool) -> tuple[exp.Query, Inputs]:
@@ -208,7 +208,7 @@ class _Cutter:
             used: list[Expr] = list(dict.fromkeys(c for c in query.find_all(exp.Column) if c.table == alias))
             common = self._common.get(table.name)
             rows = self._qualify_columns(common, alias) if common else self._plan_scan(table.name, alias)
-            rows = self.writer.cut(rows, used, exchange="shuffle" if single else "broadcast", single=single)
+            rows = self.writer.end_stage(rows, used, exchange="shuffle" if single else "broadcast", gather=single)
             read = self.writer.build_select(rows, {c: c.name for c in used})
             made = exp.Subquery(this=read, alias=exp.TableAlias(this=identifier(alias)))
             made.set("joins", table.args.get("joins"))
@@ -249,7 +249,7 @@ class _Cutter:
             # Its ORDER BY may refer to a result column by the expression that defines it.
             rows = replace(rows, places={output: rows.places[name] for name, output in outputs.items()} | rows.places)
         if distribute and not rows.is_constant:
-            rows = self.writer.cut(rows, [*outputs, *order], by=distribute)
+            rows = self.writer.end_stage(rows, [*outputs, *order], by=distribute)
         return rows
 
     def _apply_filters(self, rows: Rows, conditions: Sequence[Expr], later: Sequence[Expr]) -> Rows:
@@ -415,9 +415,9 @@ class _Cutter:
         strategy = self._joiner.choose(inner, names, forced_by=forced_by)
         if not strategy.broadcasts:
             rows, _ = self._joiner.spread_by(rows, pairs, later)
-            inner = self.writer.cut(inner, names, by=names)
+            inner = self.writer.end_stage(inner, names, by=names)
         elif not inner.is_constant:
-            inner = self.writer.cut(inner, names, exchange="broadcast")
+            inner = self.writer.end_stage(inner, names, exchange="broadcast")
         new = self.writer.build_select(inner, {column(name): name for name in query.named_selects})
         if pairs:
             new.meta[MATCHED_SHARE] = estimate_containment(rows, inner, pairs)
@@ -465,9 +465,9 @@ class _Cutter:
         strategy = self._joiner.choose(inner, upper, forced_by=forced_by)
         if not strategy.broadcasts:
             rows, pairs = self._joiner.spread_by(rows, pairs, later)
-            inner = self.writer.cut(inner, upper, by=[two for _, two in pairs])
+            inner = self.writer.end_stage(inner, upper, by=[two for _, two in pairs])
         elif not inner.is_constant:
-            inner = self.writer.cut(inner, upper, exchange="broadcast")
+            inner = self.writer.end_stage(inner, upper, exchange="broadcast")
         rows = rows.with_operators(*match_operators(rows, inner, strategy))
         # With equalities alone, one result for each key serves all outer rows.
         if residual_conditions(rows, inner, tied):
@@ -497,9 +497,9 @@ class _Cutter:
         elif is_union and sides[0].source == sides[1].source in ("table", "shuffle"):
             pass  # every row is on one instance, no matter on which
         elif is_union or _same_kinds(query):
-            sides = [self.writer.cut(rows, [], by=by) for rows, by in zip(sides, names, strict=True)]
+            sides = [self.writer.end_stage(rows, [], by=by) for rows, by in zip(sides, names, strict=True)]
         else:
-            sides = [self.writer.cut(rows, by, single=True) for rows, by in zip(sides, names, strict=True)]
+            sides = [self.writer.end_stage(rows, by, gather=True) for rows, by in zip(sides, names, strict=True)]
             spread = SINGLE
         outputs: dict[Expr, str] = {name: name.name for name in names[0]}
         left, right = (
@@ -509,7 +509,7 @@ class _Cutter:
         together = type(query)(this=left, expression=right, distinct=is_distinct and not is_union)
         inputs = (*sides[0].inputs, *(i for i in sides[1].inputs if i not in sides[0].inputs))
         count = sides[0].count + sides[1].count if is_union else sides[0].count
-        rows = self.writer.relation(together, outputs, inputs, spread, count)
+        rows = self.writer.wrap_subquery(together, outputs, inputs, spread, count)
         for side, columns in zip(sides, names, strict=True):
             rows = rows.with_operators(*charge_select(side, columns).operators)
             if not is_union:

@@ -15,7 +15,7 @@ from sqlglot import exp
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
-from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, aggregate_classes, key_classes
+from feitian_sim.services.odps.sql.skew import NULL, GroupSize, KeyClasses, aggregate_classes, key_classes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -441,14 +441,14 @@ def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
     """Estimate the number of GROUP BY groups: distinct key combinations (with NULL), capped at the row count."""
-    return max(1.0, plain_sum(groups for groups, _ in group_sizes(rows, keys)))
+    return max(1.0, plain_sum(size.group_count for size in group_sizes(rows, keys)))
 
 
-def group_sizes(rows: Rows, keys: Sequence[Expr]) -> tuple[tuple[float, float], ...]:
-    """Estimate (number of groups, their input rows) for each class of keys. A row that a join repeats counts once."""
+def group_sizes(rows: Rows, keys: Sequence[Expr]) -> tuple[GroupSize, ...]:
+    """Estimate the groups and their input rows for each class of keys. A row that a join repeats counts once."""
     classes = _estimate_key_classes(rows, keys, max(1.0, rows.count * EQUAL))
     fanout = min((rows.fanout.get(alias, 1.0) for key in keys for alias in tables_of(key)), default=1.0)
-    return tuple((entry.keys, entry.share * rows.count / fanout) for entry in classes)
+    return tuple(GroupSize(group_count=entry.keys, row_count=entry.share * rows.count / fanout) for entry in classes)
 
 
 def estimate_group_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnStatistics]:

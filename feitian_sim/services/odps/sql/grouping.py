@@ -13,7 +13,7 @@ from sqlglot import exp
 from feitian_sim.services.odps.sql.estimates import estimate_group_statistics, group_count
 from feitian_sim.services.odps.sql.operators import Operator
 from feitian_sim.services.odps.sql.skew import aggregate_classes
-from feitian_sim.services.odps.sql.stage_writer import Form
+from feitian_sim.services.odps.sql.stage_writer import SelectClauses
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -32,13 +32,13 @@ AROUND = (exp.Filter, exp.WithinGroup, exp.IgnoreNulls, exp.RespectNulls)
 def plan_group_by(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: list[Expr]) -> Rows:
     """Plan a GROUP BY, and return one row per group with its keys and aggregates."""
     sets = keys[0] if keys and isinstance(keys[0], exp.GroupingSets) else None
-    form = Form(group=tuple(keys))
+    clauses = SelectClauses(group=tuple(keys))
     if sets is not None:
         keys = list(dict.fromkeys(e for each in sets.expressions for e in each.expressions))
     count = group_count(rows, keys) * (len(sets.expressions) if sets else 1)
     columns = [*keys, *aggregates]
     if rows.spread.single or (keys and not sets and rows.spread.keeps_together(rows.place(k) for k in keys)):
-        return _estimate_aggregation(writer.nest(rows, columns, form), keys, count)
+        return _estimate_aggregation(writer.nest(rows, columns, clauses), keys, count)
     if value := _find_distinct_argument(aggregates, sets):
         rows = plan_distinct(writer, rows, [*keys, value])
         plain = {a: _drop_distinct(a) for a in aggregates}
@@ -47,17 +47,17 @@ def plan_group_by(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggrega
         return replace(made, places=places)
     halves = {aggregate: split_aggregate(aggregate) for aggregate in aggregates}
     if any(parts is None for parts in halves.values()):
-        rows = writer.cut(rows, columns, by=[] if sets else keys, single=bool(sets) or not keys)
-        return _estimate_aggregation(writer.nest(rows, columns, form), keys, count)
+        rows = writer.end_stage(rows, columns, by=[] if sets else keys, gather=bool(sets) or not keys)
+        return _estimate_aggregation(writer.nest(rows, columns, clauses), keys, count)
     # Rows of different sets can have equal keys: the number of the set, which GROUPING gives, is a key too.
     number = [exp.Grouping(expressions=[k.copy() for k in keys])] if sets else []
     parts = [part for half in halves.values() for part in half or [] if part not in number]
-    rows = writer.cut(rows, [*number, *parts], by=keys, single=not keys, form=form, count=count)
+    rows = writer.end_stage(rows, [*number, *parts], by=keys, gather=not keys, clauses=clauses, count=count)
     values = {
         a: merge_partials(a, [rows.places[part] for part in half or []]) for a, half in halves.items() if a not in number
     }
     rows = replace(rows, places={**rows.places, **values})
-    made = writer.nest(rows, [*keys, *number, *aggregates], Form(group=(*keys, *number)))
+    made = writer.nest(rows, [*keys, *number, *aggregates], SelectClauses(group=(*keys, *number)))
     return _charge_groups(replace(made, count=count))
 
 
@@ -86,7 +86,7 @@ def plan_windows(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows
         if not ready:
             keys = _partition(left[0])
             common = [key for key in keys if all(key in _partition(w) for w in left)]
-            rows = writer.cut(rows, later, by=common or keys, single=not keys)
+            rows = writer.end_stage(rows, later, by=common or keys, gather=not keys)
             continue
         left = [w for w in left if w not in ready]
         rows = writer.nest(
@@ -99,9 +99,9 @@ def plan_distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
     """Remove duplicate rows."""
     count = group_count(rows, outputs)
     if rows.spread.keeps_together(rows.place(o) for o in outputs):
-        return _estimate_aggregation(writer.nest(rows, outputs, Form(distinct=True)), outputs, count)
-    rows = writer.cut(rows, [], by=outputs, form=Form(distinct=True), count=count)
-    return _charge_groups(writer.nest(rows, outputs, Form(distinct=True)))
+        return _estimate_aggregation(writer.nest(rows, outputs, SelectClauses(distinct=True)), outputs, count)
+    rows = writer.end_stage(rows, [], by=outputs, clauses=SelectClauses(distinct=True), count=count)
+    return _charge_groups(writer.nest(rows, outputs, SelectClauses(distinct=True)))
 
 
 def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:

@@ -103,13 +103,13 @@ class Joiner:
             strategy = replace(strategy, decision=f"local join of {_format_side(right)}, as both sides have one instance")
         elif strategy.broadcasts:
             if left.is_constant:
-                left = self.writer.cut(left, later, single=True)
-            right = right if right.is_constant else self.writer.cut(right, later, exchange="broadcast")
+                left = self.writer.end_stage(left, later, gather=True)
+            right = right if right.is_constant else self.writer.end_stage(right, later, exchange="broadcast")
         elif not pairs:
-            left, right = (self.writer.cut(side, later, single=True) for side in (left, right))
+            left, right = (self.writer.end_stage(side, later, gather=True) for side in (left, right))
         else:
             left, pairs = self.spread_by(left, pairs, later)
-            right = self.writer.cut(right, later, by=[two for _, two in pairs])
+            right = self.writer.end_stage(right, later, by=[two for _, two in pairs])
         joined = self._join_locally(left, right, kind, on, later, count)
         return joined.with_operators(*match_operators(left, right, strategy), *pair_operators(left, right, on))
 
@@ -122,7 +122,7 @@ class Joiner:
         """
         if aligned := pairs_in_place(rows, pairs):
             return rows, aligned
-        return self.writer.cut(rows, later, by=[left_key for left_key, _ in pairs]), pairs
+        return self.writer.end_stage(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
     def _join_locally(
         self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float

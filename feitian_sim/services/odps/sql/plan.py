@@ -131,7 +131,7 @@ def _build_stage(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple
         sql=sql,
         columns=outputs,
         shuffle_by=draft.shuffle_by,
-        single=draft.single,
+        single=draft.needs_single_instance,
         rows_estimate=draft.count,
         bytes_estimate=draft.count * row_bytes,
         shuffle_skew=draft.shuffle_skew,

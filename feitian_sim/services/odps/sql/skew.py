@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from itertools import product
 from math import ceil, inf, prod
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -87,6 +87,13 @@ def instance_shares(classes: KeyClasses, instances: int) -> tuple[float, ...]:
         keys = ceil(entry.keys)
         shares += np.bincount(parts_of_numbers(keys, entry.origin, instances), minlength=instances) * (entry.share / keys)
     return tuple(shares.tolist())
+
+
+class GroupSize(NamedTuple):
+    """The estimated size of one class of keys in a grouping: its number of groups, and their input rows in total."""
+
+    group_count: float
+    row_count: float
 
 
 def instances_per_key(groups: Sequence[tuple[float, float]], instances: int) -> float:

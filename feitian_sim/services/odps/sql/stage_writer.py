@@ -1,4 +1,16 @@
-"""Generates the SQL of stages, either ending a stage or nesting its rows as a subquery within it."""
+"""Generates the SQL of the stages of a query, for the planner in :mod:`.cut`.
+
+A *stage* is one SQL text that many task instances run, each on its part of the data. The planner describes the stage
+under construction as :class:`~.rows.Rows`. It can continue that stage in two ways:
+
+- :meth:`StageWriter.nest` turns the rows into a subquery of the same stage. No data moves.
+- :meth:`StageWriter.end_stage` finishes the stage, and sends its output to the instances of a new stage.
+
+Both rename the columns. An *expression* is always written as in the user's query, such as `sum(lineitem.l_tax)`. Its
+*place* is the SQL that yields its value in the current stage, such as the column `s1.sum` of an earlier stage.
+``rows.place(expression)`` translates the one into the other. ``outputs`` maps the expressions that a SELECT returns to
+the names of their columns.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +27,7 @@ from feitian_sim.services.odps.sql.estimates import (
 )
 from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
 from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, build_alias, column, identifier
-from feitian_sim.services.odps.sql.skew import KeyClasses, aggregate_classes
+from feitian_sim.services.odps.sql.skew import GroupSize, KeyClasses, aggregate_classes
 from feitian_sim.services.odps.sql.stages import Exchange, StageInput, TableInput
 
 if TYPE_CHECKING:
@@ -30,24 +42,25 @@ if TYPE_CHECKING:
 class Draft:
     """A planned stage whose SQL is complete, but whose column types are not known yet.
 
-    `statistics`: by output column, where known. For the other fields, see :class:`~.stages.Stage`.
+    `count`: the estimated number of output rows. `statistics`: by output column, where known.
+    For the other fields, see :class:`~.stages.Stage`.
     """
 
     name: str
     query: exp.Query
     inputs: tuple[TableInput | StageInput, ...]
-    single: bool
+    needs_single_instance: bool
     count: float
     statistics: dict[str, ColumnStatistics]
     output_skew: KeyClasses
     operators: tuple[Operator, ...]
-    partial_groups: tuple[tuple[float, float], ...] = ()
+    partial_groups: tuple[GroupSize, ...] = ()
     shuffle_by: tuple[str, ...] = ()
     shuffle_skew: KeyClasses = ()
 
 
 @dataclass(frozen=True, slots=True)
-class Form:
+class SelectClauses:
     """The clauses of a SELECT that follow WHERE.
 
     `group`: the GROUP BY keys, or one GROUPING SETS node. An empty tuple puts all rows in one group; None means no
@@ -61,22 +74,22 @@ class Form:
     offset: int | None = None
 
     def __bool__(self) -> bool:
-        return self != PLAIN
+        """Return whether any clause is present."""
+        return self != NO_CLAUSES
 
 
-PLAIN = Form()
+NO_CLAUSES = SelectClauses()
 
 
-def charge_select(rows: Rows, outputs: Iterable[Expr], form: Form = PLAIN) -> Rows:
+def charge_select(rows: Rows, outputs: Iterable[Expr], clauses: SelectClauses = NO_CLAUSES) -> Rows:
     """Return the rows with the work that a SELECT of ``outputs`` does for each of them."""
     count = rows.row_count()
     placed = [rows.place(output) for output in outputs]
     operators = expression_operators(placed, count)
-    if form.group or form.distinct:
-        sets = form.group[0] if form.group else None
-        operators.append(
-            Operator("hash_probe", count, len(sets.expressions) if isinstance(sets, exp.GroupingSets) else 1)
-        )
+    if clauses.group or clauses.distinct:
+        first_key = clauses.group[0] if clauses.group else None
+        grouping_count = len(first_key.expressions) if isinstance(first_key, exp.GroupingSets) else 1
+        operators.append(Operator("hash_probe", count, grouping_count))
     windows: set[object] = set()
     sorting_aggregates: set[Expr] = set()
     for output in placed:
@@ -87,8 +100,8 @@ def charge_select(rows: Rows, outputs: Iterable[Expr], form: Form = PLAIN) -> Ro
                 sorting_aggregates.add(node)
     operators += [Operator("compare", count)] * (len(windows) + len(sorting_aggregates))
     operators += [Operator("window", count)] * len(windows)
-    if form.order:
-        operators.append(Operator("compare", count, limit=form.limit and form.limit + (form.offset or 0)))
+    if clauses.order:
+        operators.append(Operator("compare", count, limit=clauses.limit and clauses.limit + (clauses.offset or 0)))
     return rows.with_operators(*operators)
 
 
@@ -97,33 +110,36 @@ class StageWriter:
 
     def __init__(self) -> None:
         self.drafts: list[Draft] = []
-        self._subqueries = 0
+        self._subquery_count = 0
 
-    def build_select(self, rows: Rows, outputs: dict[Expr, str], form: Form = PLAIN) -> exp.Select:
-        """Build the SELECT that reads ``outputs`` from the rows and applies the clauses in ``form``."""
-        columns = [build_alias(rows.place(name), new) for name, new in outputs.items()]
+    def build_select(self, rows: Rows, outputs: dict[Expr, str], clauses: SelectClauses = NO_CLAUSES) -> exp.Select:
+        """Build the SELECT that reads ``outputs`` from the rows and applies ``clauses``."""
+        columns = [build_alias(rows.place(expression), name) for expression, name in outputs.items()]
         select = rows.select(columns or [build_alias(exp.Literal.number(1), "one")])
-        if form.group:
-            select.set("group", exp.Group(expressions=[rows.place(key) for key in form.group]))
-        if form.distinct:
+        if clauses.group:
+            select.set("group", exp.Group(expressions=[rows.place(key) for key in clauses.group]))
+        if clauses.distinct:
             select.set("distinct", exp.Distinct())
-        if form.order:
-            select.set("order", exp.Order(expressions=[rows.place(key) for key in form.order]))
-        if form.limit is not None:
-            select.set("limit", exp.Limit(expression=exp.Literal.number(form.limit)))
-        if form.offset:
-            select.set("offset", exp.Offset(expression=exp.Literal.number(form.offset)))
+        if clauses.order:
+            select.set("order", exp.Order(expressions=[rows.place(key) for key in clauses.order]))
+        if clauses.limit is not None:
+            select.set("limit", exp.Limit(expression=exp.Literal.number(clauses.limit)))
+        if clauses.offset:
+            select.set("offset", exp.Offset(expression=exp.Literal.number(clauses.offset)))
         return select
 
-    def nest(self, rows: Rows, names: Iterable[Expr], form: Form = PLAIN) -> Rows:
-        """Wrap the rows in a subquery that selects ``names``, within the same stage."""
-        outputs = _name_columns(names)
-        made = self.relation(self.build_select(rows, outputs, form), outputs, rows.inputs, SINGLE, rows.count)
-        spread = rows.spread.rename_keys({rows.place(name): made.places[name] for name in outputs})
-        operators = charge_select(rows, outputs, form).operators
-        return replace(made, spread=spread, statistics=rows.statistics, skew=rows.skew, operators=operators)
+    def nest(self, rows: Rows, expressions: Iterable[Expr], clauses: SelectClauses = NO_CLAUSES) -> Rows:
+        """Wrap the rows in a subquery that selects ``expressions``, within the same stage."""
+        outputs = _name_columns(expressions)
+        select = self.build_select(rows, outputs, clauses)
+        nested_rows = self.wrap_subquery(select, outputs, rows.inputs, SINGLE, rows.count)
+        # The rows stay on their instances, so they keep their distribution, under the new column names.
+        new_place_by_old = {rows.place(expression): nested_rows.places[expression] for expression in outputs}
+        spread = rows.spread.rename_keys(new_place_by_old)
+        operators = charge_select(rows, outputs, clauses).operators
+        return replace(nested_rows, spread=spread, statistics=rows.statistics, skew=rows.skew, operators=operators)
 
-    def relation(
+    def wrap_subquery(
         self,
         query: exp.Query,
         outputs: dict[Expr, str],
@@ -131,118 +147,142 @@ class StageWriter:
         spread: Spread,
         count: float,
     ) -> Rows:
-        """Wrap a finished query as an aliased subquery, and return it as rows of the stage under construction."""
-        self._subqueries += 1
-        alias = f"q{self._subqueries}"
+        """Give a finished query the next free alias, and return it as rows of the stage under construction."""
+        self._subquery_count += 1
+        alias = f"q{self._subquery_count}"
         subquery = exp.Subquery(this=query, alias=exp.TableAlias(this=identifier(alias)))
-        return Rows(subquery, inputs, {name: column(new, alias) for name, new in outputs.items()}, spread, count)
+        return Rows(subquery, inputs, _build_places(outputs, alias), spread, count)
 
-    def cut(
+    def end_stage(
         self,
         rows: Rows,
         later: Iterable[Expr],
         *,
         by: Sequence[Expr] = (),
         exchange: Exchange = "shuffle",
-        single: bool = False,
-        form: Form = PLAIN,
+        gather: bool = False,
+        clauses: SelectClauses = NO_CLAUSES,
         count: float | None = None,
     ) -> Rows:
         """End the current stage, and return its output as the input rows of the next stage.
 
-        The rows are shuffled by keys, broadcast, or gathered on one instance.
-
         - `rows`: the rows that the stage computes.
         - `later`: the expressions computed in later stages; the columns that they need are passed on.
         - `by`: the shuffle keys.
-        - `exchange`: how rows reach the next stage.
-        - `single`: whether the next stage has one instance.
-        - `form`: the stage's grouping, order or limit. With a grouping, `later` lists the output columns.
-        - `count`: the estimated number of rows, if it differs from the estimate in `rows`.
+        - `exchange`: how rows reach the next stage: shuffled by the keys, broadcast, or one-to-one.
+        - `gather`: whether all rows go to one instance of the next stage.
+        - `clauses`: the stage's grouping, order or limit. With a grouping, `later` lists the output columns.
+        - `count`: the estimated number of output rows, if it differs from the estimate in `rows`.
         """
-        if not form and (passed := self._reuse_output(rows, by, exchange, single=single)):
-            return passed
-        outputs = _name_columns([*by, *(rows.find_needed(later) if form.group is None else later)])
-        count = rows.count if count is None else count
-        skew = shuffle_skew(rows, by)
-        rows = charge_select(rows, outputs, form)
-        partial_groups: tuple[tuple[float, float], ...] = ()
-        if form:
-            partial_groups = group_sizes(rows, by) if form.limit is None else ((max(1.0, count), rows.count),)
-            # Each instance aggregates or limits its own rows first, so that a frequent key is sent like any other.
-            skew = aggregate_classes(skew, rows.count)
-            rows = replace(
-                rows, statistics=estimate_group_statistics(rows, by), skew=aggregate_classes(rows.skew, rows.count, count)
-            )
-        if form.group or form.distinct:
-            rows = rows.with_operators(Operator("hash_insert", RowCount(count, rows.skew)))
-        draft = self.end(self.build_select(rows, outputs, form), rows, outputs, count)
-        draft.partial_groups = partial_groups
-        draft.shuffle_skew = skew
+        if not clauses and (reused_rows := self._reuse_output(rows, by, exchange, gather=gather)):
+            return reused_rows
+        passed_on = rows.find_needed(later) if clauses.group is None else later
+        outputs = _name_columns([*by, *passed_on])
+        output_count = rows.count if count is None else count
+        key_skew = shuffle_skew(rows, by)
+        output_rows = _estimate_output(charge_select(rows, outputs, clauses), by, clauses, output_count)
+
+        draft = self.add_draft(self.build_select(output_rows, outputs, clauses), output_rows, outputs, output_count)
         draft.shuffle_by = tuple(outputs[key] for key in by)
-        places: dict[Expr, Expr] = {name: column(new, draft.name) for name, new in outputs.items()}
+        draft.shuffle_skew = key_skew
+        if clauses:
+            # Each instance aggregates or limits its own rows first, so that a frequent key is sent like any other.
+            draft.shuffle_skew = aggregate_classes(key_skew, rows.count)
+            if clauses.limit is None:
+                draft.partial_groups = group_sizes(rows, by)
+            else:
+                draft.partial_groups = (GroupSize(group_count=max(1.0, output_count), row_count=rows.count),)
+
+        next_places = _build_places(outputs, draft.name)
         if exchange == "one-to-one":
-            spread = rows.spread.rename_keys({rows.place(name): place for name, place in places.items()})
+            new_place_by_old = {rows.place(expression): place for expression, place in next_places.items()}
+            next_spread = rows.spread.rename_keys(new_place_by_old)
+            next_skew = output_rows.skew
         else:
-            spread = SINGLE if single else Spread(keys=tuple(frozenset([places[key]]) for key in by))
+            next_spread = SINGLE if gather else Spread(keys=tuple(frozenset([next_places[key]]) for key in by))
+            next_skew = draft.shuffle_skew
         return Rows(
-            exp.Table(this=identifier(draft.name)),
-            (StageInput(draft.name, draft.name, exchange),),
-            places,
-            spread,
-            draft.count,
-            derive_statistics(outputs, rows.statistics),
-            skew=rows.skew if exchange == "one-to-one" else skew,
+            relation=exp.Table(this=identifier(draft.name)),
+            inputs=(StageInput(draft.name, draft.name, exchange),),
+            places=next_places,
+            spread=next_spread,
+            count=draft.count,
+            statistics=derive_statistics(outputs, output_rows.statistics),
+            skew=next_skew,
         )
 
-    def end(self, query: exp.Query, rows: Rows, outputs: dict[Expr, str], count: float) -> Draft:
-        """Append and return a draft stage whose SQL is ``query``."""
-        statistics = {outputs[name]: known for name, known in derive_statistics(outputs, rows.statistics).items()}
-        name = f"s{len(self.drafts) + 1}"
-        self.drafts.append(
-            Draft(
-                name=name,
-                query=query,
-                inputs=rows.inputs,
-                single=rows.source == "single",
-                count=max(count, 1.0),
-                statistics=statistics,
-                output_skew=rows.skew,
-                operators=rows.operators,
-            )
-        )
-        return self.drafts[-1]
+    def add_draft(self, query: exp.Query, rows: Rows, outputs: dict[Expr, str], count: float) -> Draft:
+        """Append and return a draft stage whose SQL is ``query``.
 
-    def _reuse_output(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
-        """Reuse the previous stage's output directly instead of adding a stage; None if that is impossible."""
-        item = rows.inputs[0] if rows.is_plain and isinstance(rows.relation, exp.Table) else None
-        if not isinstance(item, StageInput) or rows.operators:
+        The planner calls this directly only for the last stage, whose output goes to no other stage.
+        """
+        statistics_by_expression = derive_statistics(outputs, rows.statistics)
+        draft = Draft(
+            name=f"s{len(self.drafts) + 1}",
+            query=query,
+            inputs=rows.inputs,
+            needs_single_instance=rows.source == "single",
+            count=max(count, 1.0),
+            statistics={outputs[expression]: known for expression, known in statistics_by_expression.items()},
+            output_skew=rows.skew,
+            operators=rows.operators,
+        )
+        self.drafts.append(draft)
+        return draft
+
+    def _reuse_output(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, gather: bool) -> Rows | None:
+        """Avoid a stage that would only pass on an earlier stage's output: return rows that read that output directly.
+
+        Returns None if the current stage does any work, or if the earlier stage cannot shuffle by the keys ``by``.
+        """
+        stage_input = rows.inputs[0] if rows.is_plain and isinstance(rows.relation, exp.Table) else None
+        if not isinstance(stage_input, StageInput) or rows.operators:
             return None
         if exchange == "one-to-one":
             return rows
-        draft = next(d for d in self.drafts if d.name == item.stage)
-        places = [place for key in by if isinstance(place := rows.places.get(key), exp.Column)]
-        columns = tuple(place.name for place in places)
-        if len(places) < len(by) or (by and draft.shuffle_by not in ((), columns)):
+        producer = next(draft for draft in self.drafts if draft.name == stage_input.stage)
+        key_columns = [place for key in by if isinstance(place := rows.places.get(key), exp.Column)]
+        key_names = tuple(key_column.name for key_column in key_columns)
+        has_computed_key = len(key_columns) < len(by)
+        is_shuffled_differently = bool(by) and producer.shuffle_by not in ((), key_names)
+        if has_computed_key or is_shuffled_differently:
             return None
-        if columns and not draft.shuffle_by:
-            draft.shuffle_by, draft.shuffle_skew = columns, shuffle_skew(rows, by)
-        spread = SINGLE if single else Spread(keys=tuple(frozenset([place]) for place in places))
-        return replace(
-            rows, inputs=(replace(item, exchange=exchange),), spread=spread, skew=draft.shuffle_skew if by else ()
-        )
+        if key_names and not producer.shuffle_by:
+            producer.shuffle_by = key_names
+            producer.shuffle_skew = shuffle_skew(rows, by)
+        spread = SINGLE if gather else Spread(keys=tuple(frozenset([key_column]) for key_column in key_columns))
+        skew = producer.shuffle_skew if by else ()
+        return replace(rows, inputs=(replace(stage_input, exchange=exchange),), spread=spread, skew=skew)
 
 
-def _name_columns(names: Iterable[Expr]) -> dict[Expr, str]:
+def _estimate_output(rows: Rows, keys: Sequence[Expr], clauses: SelectClauses, output_count: float) -> Rows:
+    """Return the rows with their statistics and skew after ``clauses``, and with the work of storing the groups."""
+    if not clauses:
+        return rows
+    statistics = estimate_group_statistics(rows, keys)
+    skew = aggregate_classes(rows.skew, rows.count, output_count)
+    output_rows = replace(rows, statistics=statistics, skew=skew)
+    if clauses.group or clauses.distinct:
+        return output_rows.with_operators(Operator("hash_insert", RowCount(output_count, skew)))
+    return output_rows
+
+
+def _build_places(outputs: dict[Expr, str], alias: str) -> dict[Expr, Expr]:
+    """Return the place of each output for a reader of the subquery or stage ``alias``: the column `alias.name`."""
+    return {expression: column(name, alias) for expression, name in outputs.items()}
+
+
+def _name_columns(expressions: Iterable[Expr]) -> dict[Expr, str]:
     """Assign each expression a unique output column name: its own name or node kind, numbered on a collision."""
     outputs: dict[Expr, str] = {}
-    taken: set[str] = set()
-    for name in dict.fromkeys(names):
-        base = name.name if isinstance(name, exp.Column) else name.key
-        new, number = base, 1
-        while new in taken:
+    taken_names: set[str] = set()
+    for expression in dict.fromkeys(expressions):
+        base_name = expression.name if isinstance(expression, exp.Column) else expression.key
+        name = base_name
+        number = 1
+        while name in taken_names:
             number += 1
-            new = f"{base}_{number}"
-        taken.add(new)
-        outputs[name] = new
+            name = f"{base_name}_{number}"
+        taken_names.add(name)
+        outputs[expression] = name
     return outputs

@@ -7,7 +7,7 @@ from typing import Literal
 
 from feitian_sim.services.odps.sql.catalogue import Column, ColumnStatistics, PartitionSpec
 from feitian_sim.services.odps.sql.operators import Operator
-from feitian_sim.services.odps.sql.skew import KeyClasses
+from feitian_sim.services.odps.sql.skew import GroupSize, KeyClasses
 
 #: How the rows of a stage reach the instances of its consumer. "shuffle": instance i gets part i of every producer's
 #: output, cut by `Stage.shuffle_by`. "broadcast": every instance gets all rows. "one-to-one": instance i gets what
@@ -61,8 +61,8 @@ class Stage:
     output_skew: KeyClasses = ()
     statistics: tuple[ColumnStatistics, ...] = ()
     operators: tuple[Operator, ...] = ()
-    #: If each instance aggregates or limits its own rows: (number of groups, their input rows) for each class of keys.
-    partial_groups: tuple[tuple[float, float], ...] = ()
+    #: If each instance aggregates or limits its own rows: the groups and their input rows, for each class of keys.
+    partial_groups: tuple[GroupSize, ...] = ()
     #: Chosen after planning, from the sizes of the inputs.
     instances: int = 1
 

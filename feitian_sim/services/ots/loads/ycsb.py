@@ -1,7 +1,14 @@
 """YCSB load on an OTS table: open or closed loop, with a few callbacks per operation.
 
+A YCSB *record* is one row of the table. Records are numbered from 0, and a record's *name* is its key. The load runs in
+two phases:
+
+1. Unless the table is preloaded, write the initial records in batches.
+2. Start the load driver. For each operation, draw its type (read, update, insert, scan or read-modify-write) and its
+   record, and send the request.
+
 The data that each operation wrote or read is emitted for checkers, as in a history load: a row as ``field:tag`` of its
-cells, joined by spaces. Every cell written has a unique tag.
+values, joined by spaces. The value of each write has a unique tag.
 """
 
 from __future__ import annotations
@@ -33,10 +40,12 @@ from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import watch_start
 
 _USER = "ycsb"
-#: Records that are written at once before the first operation.
-_FILL_ROWS = 100
+#: The maximum number of initial records in one batch.
+_MAX_BATCH_ROWS = 100
 #: Room for the headers of such a batch.
-_FILL_HEADER_BYTES = 1024
+_BATCH_HEADER_BYTES = 1024
+#: The key of the random stream that all arrivals of an open load share.
+_ARRIVALS = -1
 
 
 class YcsbClients:
@@ -52,37 +61,26 @@ class YcsbClients:
         self._context = context
         self._sim: Simulation = context.sim
         self._cell = context.cell(OtsCell)
-        self._properties = of = self._read_properties(context)
-        self._records, self._has_records = self._count_records()
-        #: Records that can be used: all up to the first that is not inserted yet.
-        self._count = self._next_record = self._records
-        self._inserted_early: dict[int, None] = {}
-        ordered = of.insertorder == "ordered"
-        self._names = RecordNames(self._records, hashed=self._has_records or not ordered, ordered=ordered)
-        expected = round(of.operationcount * of.insertproportion / plain_sum(of.proportions.values()))
-        self._chooser = RecordChooser(of.requestdistribution, self._records, expected)
-        is_sequential = of.requestdistribution == "sequential"
-        self._ranges = Ranges(self._records, self.config.processes) if is_sequential else None
-        self._ops = tuple(op for op, share in of.proportions.items() if share)
-        self._ends = tuple(accumulate(share for share in of.proportions.values() if share))
-        if self._has_records and not is_sequential and any(op not in ("insert", "update") for op in self._ops):
+        properties = self._read_properties(context)
+        self._properties = properties
+        self._set_up_records()
+        self._ops = tuple(op for op, share in properties.proportions.items() if share)
+        self._cumulative_shares = tuple(accumulate(share for share in properties.proportions.values() if share))
+        has_reads = any(op not in ("insert", "update") for op in self._ops)
+        if self._is_preloaded and has_reads and self._sequential_ranges is None:
             self._cell.expect_reads(config.table, self._sample_names())
-        self._fields = field_names(of.fieldcount)
-        # A batch of the initial records is one write, and one record of a log, which travels in one message.
-        chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.max_message_size
-        batch_bytes = min(MAX_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
-        row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
-        self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))
+        self._fields = field_names(properties.fieldcount)
+        self._rows_per_batch = self._count_rows_per_batch()
         self._clients: list[TableClient] = [
             self._cell.client(endpoint, is_of_workload=True)
             for endpoint in context.endpoints(self.name, config.processes, _USER)
         ]
-        self._rows = [client.rows for client in self._clients]
-        self._draws: dict[int, Stream] = {}
-        self._cells = 0
-        self._requests = 0
-        limit = config.limit or of.operationcount or None
-        self._driver = LoadDriver.of(context, self.name, self._start, config.model_copy(update={"limit": limit}))
+        self._streams: dict[int, Stream] = {}
+        self._value_count = 0
+        self._request_count = 0
+        limit = config.limit or properties.operationcount or None
+        driver_config = config.model_copy(update={"limit": limit})
+        self._driver = LoadDriver.of(context, self.name, self._start_operation, driver_config)
         self._sim.final_probes.append(self._driver.emit_account)
 
     def _read_properties(self, context: LoadContext) -> YcsbProperties:
@@ -96,44 +94,82 @@ class YcsbClients:
         except ValueError as error:
             raise ScenarioError(f"load {self.name}, with {file}: {error}") from None
 
+    def _set_up_records(self) -> None:
+        """Determine how many records exist at the start, what their names are, and how operations choose among them."""
+        properties = self._properties
+        tables = self._cell.config.tables
+        for _, message in misfits(self.config, properties, tables):
+            raise ScenarioError(f"load {self.name}: {message}")
+        preloaded_count = next(table.records for table in tables if table.name == self.config.table)
+        self._is_preloaded = bool(preloaded_count)
+        self._initial_record_count = preloaded_count or properties.recordcount
+        # The number of the record that the next insert creates.
+        self._next_insert_number = self._initial_record_count
+        # Operations choose among the records below this number: the first record whose insert has not ended.
+        self._selectable_count = self._initial_record_count
+        # The records whose insert has ended before that of an earlier record.
+        self._inserted_early: dict[int, None] = {}
+
+        # A name is a hash of the record's number, unless YCSB's ``insertorder`` asks for names in ascending order.
+        # Preloaded records always have hashed names.
+        are_inserts_ordered = properties.insertorder == "ordered"
+        are_initial_names_hashed = self._is_preloaded or not are_inserts_ordered
+        self._names = RecordNames(
+            self._initial_record_count, hashed=are_initial_names_hashed, ordered=are_inserts_ordered
+        )
+
+        total_share = plain_sum(properties.proportions.values())
+        expected_insert_count = round(properties.operationcount * properties.insertproportion / total_share)
+        self._chooser = RecordChooser(properties.requestdistribution, self._initial_record_count, expected_insert_count)
+        is_sequential = properties.requestdistribution == "sequential"
+        self._sequential_ranges = Ranges(self._initial_record_count, self.config.processes) if is_sequential else None
+
+    def _count_rows_per_batch(self) -> int:
+        """Return how many initial records fit in a batch, which is one write, one record of a log, and one message."""
+        chunk_bytes = self._context.cell(PanguCell).chunk_size_bytes
+        message_bytes = self._context.kuafu.max_message_size
+        batch_bytes = min(MAX_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _BATCH_HEADER_BYTES
+        properties = self._properties
+        row_bytes = record_bytes(table_prefix(self.config.table), properties.fieldcount, properties.fieldlength)
+        return max(1, min(_MAX_BATCH_ROWS, batch_bytes // row_bytes))
+
     def _sample_names(self) -> Iterator[str]:
+        """Yield, without end, the names of initial records as this load would choose them, to warm the caches."""
         draws = self._context.stream(self.name, "past", "operation")
         while True:
-            yield self._names[self._chooser.choose(draws, self._records)]
-
-    def _count_records(self) -> tuple[int, bool]:
-        """Return the initial record count, and whether the table is preloaded with those records."""
-        tables = self._cell.config.tables
-        for _, message in misfits(self.config, self._properties, tables):
-            raise ScenarioError(f"load {self.name}: {message}")
-        there = next(table.records for table in tables if table.name == self.config.table)
-        return (there, True) if there else (self._properties.recordcount, False)
+            yield self._names[self._chooser.choose(draws, self._initial_record_count)]
 
     def start(self) -> None:
-        """See :class:`RunningLoad`."""
-        start = watch_start(self._sim, self.name, "OTS", lambda: self._sim.process(self._run()))
+        """Start the load at its configured time, or as soon afterwards as OTS is ready. See :class:`RunningLoad`."""
+        start = watch_start(self._sim, self.name, "OTS", lambda: self._sim.process(self._fill_table_and_start_driver()))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         return self._driver.check()
 
-    def _run(self) -> Steps:
-        """Write the records if the table has none, then start the load."""
-        if not self._has_records:
-            firsts = iter(range(0, self._records, self._batch_rows))
-            yield self._sim.all_of([self._sim.process(self._fill(client, firsts)) for client in self._clients])
-        self._is_checked = self._sim.facts.wants(Invoked)
-        written = 0 if self._has_records else self._records
-        self._sim.emit(YcsbStarted(self.name, self.config.table, self._records, written))
+    def _fill_table_and_start_driver(self) -> Steps:
+        """Write the initial records unless the table is preloaded, then start the operations."""
+        if not self._is_preloaded:
+            batch_starts = iter(range(0, self._initial_record_count, self._rows_per_batch))
+            writers = [self._sim.process(self._write_batches(client, batch_starts)) for client in self._clients]
+            yield self._sim.all_of(writers)
+        # Whether a checker wants the history of the requests and their results.
+        self._has_history = self._sim.facts.wants(Invoked)
+        written_count = 0 if self._is_preloaded else self._initial_record_count
+        self._sim.emit(YcsbStarted(self.name, self.config.table, self._initial_record_count, written_count))
         self._driver.start()
 
-    def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
+    def _write_batches(self, client: TableClient, batch_starts: Iterator[int]) -> Steps:
+        """Write batches of initial records. All clients share ``batch_starts``, the first record of each batch."""
+        properties = self._properties
         client.rows.is_internal = True
-        for first in firsts:
-            names = [self._names[number] for number in range(first, min(first + self._batch_rows, self._records))]
-            of = self._properties
-            writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
+        for batch_start in batch_starts:
+            batch_end = min(batch_start + self._rows_per_batch, self._initial_record_count)
+            names = [self._names[number] for number in range(batch_start, batch_end)]
+            writes = [
+                RowWrite("put", (name,), first_row(name, properties.fieldcount, properties.fieldlength)) for name in names
+            ]
             while writes:
                 # Writes that time out are retried with the same values.
                 try:
@@ -147,91 +183,110 @@ class YcsbClients:
 
     # Operations
 
-    def _start(self, worker: int, ended: Ended) -> None:
-        """Start a randomly chosen operation.
-
-        Each closed-loop client has its own random stream, since its next operation starts when the previous one ends.
-        """
-        entity = worker if self.config.arrival is None else -1
-        draws = self._draws.get(entity)
-        if draws is None:
-            draws = self._context.stream(self.name, "arrivals" if entity < 0 else f"client-{worker}", "operation")
-            self._draws[entity] = draws
-        op = self._ops[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
+    def _start_operation(self, worker: int, ended: Ended) -> None:
+        """Start a randomly chosen operation for the load driver."""
+        draws = self._get_stream(worker)
+        op = self._draw_op(draws)
         now_ns = self._sim.now
-        unfinished = self._sim.unfinished.start(now_ns, TableOperation.kind, op, self.name)
-        done = partial(self._on_operation_ended, op, now_ns, unfinished, ended)
+        unfinished_id = self._sim.unfinished.start(now_ns, TableOperation.kind, op, self.name)
+        done = partial(self._on_operation_ended, op, now_ns, unfinished_id, ended)
         if op == "insert":
-            number, self._next_record = self._next_record, self._next_record + 1
+            number = self._next_insert_number
+            self._next_insert_number += 1
             self._put(worker, self._names[number], partial(self._on_inserted, number, done))
             return
-        if self._ranges is None:
-            name = self._names[self._chooser.choose(draws, self._count)]
+        if self._sequential_ranges is None:
+            name = self._names[self._chooser.choose(draws, self._selectable_count)]
         else:
-            name = self._names.at(self._ranges.take(worker % self.config.processes))
+            name = self._names.at(self._sequential_ranges.take(worker % self.config.processes))
         if op == "read":
             self._read(worker, name, draws, done)
         elif op == "update":
             self._update(worker, name, draws, done)
         elif op == "modify":
-            self._read(worker, name, draws, partial(self._modify, worker, name, draws, done))
+            self._read(worker, name, draws, partial(self._on_read_for_modify, worker, name, draws, done))
         else:
             self._scan(worker, name, draws, done)
 
-    def _on_operation_ended(self, op: str, start_ns: int, unfinished: int, ended: Ended, result: Any) -> None:
-        error = _error(result)
+    def _get_stream(self, worker: int) -> Stream:
+        """Return the random stream of a worker's operations.
+
+        Each closed-loop client has its own stream, since its next operation starts when the previous one ends.
+        """
+        is_closed_loop = self.config.arrival is None
+        stream_key = worker if is_closed_loop else _ARRIVALS
+        draws = self._streams.get(stream_key)
+        if draws is None:
+            draws = self._context.stream(self.name, f"client-{worker}" if is_closed_loop else "arrivals", "operation")
+            self._streams[stream_key] = draws
+        return draws
+
+    def _draw_op(self, draws: Stream) -> str:
+        """Draw a type of operation, in proportion to its share."""
+        point = draws.uniform() * self._cumulative_shares[-1]
+        return self._ops[bisect_right(self._cumulative_shares, point, hi=len(self._ops) - 1)]
+
+    def _get_client(self, worker: int) -> TableClient:
+        return self._clients[worker % len(self._clients)]
+
+    def _on_operation_ended(self, op: str, start_ns: int, unfinished_id: int, ended: Ended, result: Any) -> None:
+        error = _get_error_code(result)
         self._sim.emit(TableOperation(self.name, op, start_ns, error))
-        self._sim.unfinished.end(unfinished)
+        self._sim.unfinished.end(unfinished_id)
         ended(not error)
 
     def _on_inserted(self, number: int, done: Done, result: Any) -> None:
         """Handle a finished insert. A record becomes selectable once its insert and all earlier inserts have ended."""
         self._inserted_early[number] = None
-        while self._count in self._inserted_early:
-            del self._inserted_early[self._count]
-            self._count += 1
+        while self._selectable_count in self._inserted_early:
+            del self._inserted_early[self._selectable_count]
+            self._selectable_count += 1
         done(result)
 
-    def _modify(self, worker: int, name: str, draws: Stream, done: Done, result: Any) -> None:
-        if _error(result):
+    def _on_read_for_modify(self, worker: int, name: str, draws: Stream, done: Done, result: Any) -> None:
+        """Continue a read-modify-write: update the record, unless the read has failed."""
+        if _get_error_code(result):
             done(result)
         else:
             self._update(worker, name, draws, done)
 
     def _read(self, worker: int, name: str, draws: Stream, done: Done) -> None:
         columns = () if self._properties.readallfields else (draws.choice(self._fields),)
-        if self._is_checked:
+        if self._has_history:
             done = self._record_invocation(worker, "get", name, columns, done)
-        self._rows[worker % len(self._rows)].read(self.config.table, ((name,),), done, columns)
+        self._get_client(worker).rows.read(self.config.table, ((name,),), done, columns)
 
     def _scan(self, worker: int, name: str, draws: Stream, done: Done) -> None:
-        minimum, maximum = self._properties.minscanlength, self._properties.maxscanlength
-        limit = minimum + draws.integer(maximum - minimum + 1)
-        if self._ranges is not None:
-            self._ranges.skip(worker % self.config.processes, limit - 1)
-        if self._is_checked:
+        min_length = self._properties.minscanlength
+        max_length = self._properties.maxscanlength
+        limit = min_length + draws.integer(max_length - min_length + 1)
+        if self._sequential_ranges is not None:
+            self._sequential_ranges.skip(worker % self.config.processes, limit - 1)
+        if self._has_history:
             done = self._record_invocation(worker, "scan", name, (limit,), done)
-        self._rows[worker % len(self._rows)].scan(self.config.table, (name,), (), done, limit=limit)
+        self._get_client(worker).rows.scan(self.config.table, (name,), (), done, limit=limit)
 
     def _update(self, worker: int, name: str, draws: Stream, done: Done) -> None:
-        cell = self._new_cell()
-        row = self._row(cell) if self._properties.writeallfields else {draws.choice(self._fields): cell}
-        if self._is_checked:
+        value = self._create_value()
+        row = self._build_row(value) if self._properties.writeallfields else {draws.choice(self._fields): value}
+        if self._has_history:
             done = self._record_invocation(worker, "update", name, row, done)
-        self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("update", (name,), row),), done)
+        self._get_client(worker).rows.write(self.config.table, (RowWrite("update", (name,), row),), done)
 
     def _put(self, worker: int, name: str, done: Done) -> None:
-        row = self._row(self._new_cell())
-        if self._is_checked:
+        row = self._build_row(self._create_value())
+        if self._has_history:
             done = self._record_invocation(worker, "put", name, row, done)
-        self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("put", (name,), row),), done)
+        self._get_client(worker).rows.write(self.config.table, (RowWrite("put", (name,), row),), done)
 
-    def _new_cell(self) -> Blob:
-        self._cells += 1
-        return Blob(f"{self.name}.{self._cells}".encode(), self._properties.fieldlength)
+    def _create_value(self) -> Blob:
+        """Return a field value with a tag that no other write has."""
+        self._value_count += 1
+        return Blob(f"{self.name}.{self._value_count}".encode(), self._properties.fieldlength)
 
-    def _row(self, cell: Blob) -> Row:
-        return dict.fromkeys(self._fields, cell)
+    def _build_row(self, value: Blob) -> Row:
+        """Return a row with ``value`` in every field."""
+        return dict.fromkeys(self._fields, value)
 
     # For checkers
 
@@ -239,37 +294,43 @@ class YcsbClients:
         self, worker: int, op: str, name: str, requested: Row | tuple[str | int, ...], done: Done
     ) -> Done:
         """Record a request's start in the history; return a callback that records its result."""
-        client, number = f"{self.name}-{worker}", self._requests
-        self._requests += 1
-        argument = _as_text(requested) if isinstance(requested, Mapping) else " ".join(map(str, requested))
+        client = f"{self.name}-{worker}"
+        number = self._request_count
+        self._request_count += 1
+        argument = _format_row(requested) if isinstance(requested, Mapping) else " ".join(map(str, requested))
         self._sim.emit(Invoked("ots", self.name, client, number, name, op, argument))
         return partial(self._record_result, client, number, op, done)
 
     def _record_result(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
-        error = _error(result)
+        error = _get_error_code(result)
         if error:
             outcome = "unknown" if error in TRANSIENT and op in ("update", "put") else "fail"
             self._sim.emit(Returned(self.name, client, number, outcome, error))
         else:
-            self._sim.emit(Returned(self.name, client, number, "ok", _result_text(op, result)))
+            self._sim.emit(Returned(self.name, client, number, "ok", _format_result(op, result)))
         done(result)
 
 
-def _error(result: Any) -> str:
-    """The error code of a request; empty if it has succeeded."""
+def _get_error_code(result: Any) -> str:
+    """Return the error code in the result of a request, or "" if the request has succeeded.
+
+    The result is an :class:`OtsError` if the whole request has failed. Otherwise it is a sequence: of rows for a read, of
+    (key, row) pairs for a scan, or of error codes for a write. Each write of this load has one row, and so one code.
+    """
     if isinstance(result, OtsError):
         return result.code
-    return result[0] if result and isinstance(result[0], str) else ""
+    is_write_result = bool(result) and isinstance(result[0], str)
+    return result[0] if is_write_result else ""
 
 
-def _result_text(op: str, result: Any) -> str:
-    """The result of a request as text; for a scan, its rows with their keys, joined by commas."""
+def _format_result(op: str, result: Any) -> str:
+    """Return the result of a request as text; for a scan, its rows with their keys, joined by commas."""
     if op == "get":
-        return "none" if result[0] is None else _as_text(result[0])
+        return "none" if result[0] is None else _format_row(result[0])
     if op == "scan":
-        return ",".join(f"{name} {_as_text(row)}" for (name,), row in result)
+        return ",".join(f"{name} {_format_row(row)}" for (name,), row in result)
     return ""
 
 
-def _as_text(row: Row) -> str:
-    return " ".join(f"{field}:{cell.tag.hex()}" for field, cell in row.items() if isinstance(cell, Blob))
+def _format_row(row: Row) -> str:
+    return " ".join(f"{field}:{value.tag.hex()}" for field, value in row.items() if isinstance(value, Blob))

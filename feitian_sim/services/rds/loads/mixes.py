@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from types import MappingProxyType
+from typing import Literal
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.workloads.traces.account import TraceAccount
@@ -24,41 +25,42 @@ TPCC: Mapping[str, str] = MappingProxyType(
         "StockLevel": "stock_level",
     }
 )
-#: Statements of each transaction in their order: s selects a row, l selects it for update, u updates one, i inserts
-#: one, d deletes one, r reads a range of ten. Source: BenchBase's procedures, whose joins count as one select for each
+#: Each kind of statement accesses one row, except for ``select_range``, which reads ten.
+StatementKind = Literal["select", "select_for_update", "select_range", "update", "insert", "delete"]
+#: The statements of each transaction, in order. Source: BenchBase's procedures, whose joins count as one select for each
 #: table.
-SHAPES: Mapping[str, str] = MappingProxyType(
+SHAPES: Mapping[str, tuple[StatementKind, ...]] = MappingProxyType(
     {
         # YCSB
-        "ReadRecord": "s",
-        "InsertRecord": "i",
-        "ScanRecord": "r",
-        "UpdateRecord": "u",
-        "DeleteRecord": "d",
-        "ReadModifyWriteRecord": "lu",
+        "ReadRecord": ("select",),
+        "InsertRecord": ("insert",),
+        "ScanRecord": ("select_range",),
+        "UpdateRecord": ("update",),
+        "DeleteRecord": ("delete",),
+        "ReadModifyWriteRecord": ("select_for_update", "update"),
         # SmallBank
-        "Amalgamate": "ssssuuu",
-        "Balance": "sss",
-        "DepositChecking": "su",
-        "SendPayment": "sssuu",
-        "TransactSavings": "ssu",
-        "WriteCheck": "sssu",
+        "Amalgamate": ("select", "select", "select", "select", "update", "update", "update"),
+        "Balance": ("select", "select", "select"),
+        "DepositChecking": ("select", "update"),
+        "SendPayment": ("select", "select", "select", "update", "update"),
+        "TransactSavings": ("select", "select", "update"),
+        "WriteCheck": ("select", "select", "select", "update"),
         # TATP
-        "DeleteCallForwarding": "sd",
-        "GetAccessData": "s",
-        "GetNewDestination": "ss",
-        "GetSubscriberData": "s",
-        "InsertCallForwarding": "ssi",
-        "UpdateLocation": "su",
-        "UpdateSubscriberData": "uu",
+        "DeleteCallForwarding": ("select", "delete"),
+        "GetAccessData": ("select",),
+        "GetNewDestination": ("select", "select"),
+        "GetSubscriberData": ("select",),
+        "InsertCallForwarding": ("select", "select", "insert"),
+        "UpdateLocation": ("select", "update"),
+        "UpdateSubscriberData": ("update", "update"),
         # Twitter
-        "GetTweet": "s",
-        "GetTweetsFromFollowing": "rr",
-        "GetFollowers": "rr",
-        "GetUserTweets": "r",
-        "InsertTweet": "i",
+        "GetTweet": ("select",),
+        "GetTweetsFromFollowing": ("select_range", "select_range"),
+        "GetFollowers": ("select_range", "select_range"),
+        "GetUserTweets": ("select_range",),
+        "InsertTweet": ("insert",),
         # SIBench
-        "MinRecord": "r",
+        "MinRecord": ("select_range",),
     }
 )
 _COMMENT = re.compile(r"<!--.*?-->", re.S)

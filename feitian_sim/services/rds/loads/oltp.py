@@ -1,11 +1,16 @@
-"""Transaction load on a database: TPC-C, or a mix read from a BenchBase configuration."""
+"""Transaction load on a database: TPC-C, or a mix read from a BenchBase configuration.
+
+The *mix* gives each type of transaction (``op``) a weight. Whenever the load driver starts a transaction, the load draws
+a type by these weights, draws the inputs, and runs the transaction on one of its database clients. TPC-C transactions
+(:mod:`.tpcc`) need the dataset ``tpcc``. All other types are lists of simple statements (:data:`~.mixes.SHAPES`) on the
+dataset ``records``.
+"""
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import accumulate, count, cycle
-from typing import Any
 
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Steps, Stream
 from feitian_sim.kernel.settings.data_files import open_text
@@ -16,7 +21,7 @@ from feitian_sim.services.rds.engine.tables import Layout
 from feitian_sim.services.rds.errors import DUPLICATE_KEY, RdsError
 from feitian_sim.services.rds.loads.config import RdsOltpLoad
 from feitian_sim.services.rds.loads.dry_run import DryRun
-from feitian_sim.services.rds.loads.mixes import SHAPES, TPCC, read_mix
+from feitian_sim.services.rds.loads.mixes import SHAPES, TPCC, StatementKind, read_mix
 from feitian_sim.services.rds.loads.tpcc import WAITS, Terminal
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 from feitian_sim.services.rds.wiring import RdsCell
@@ -27,8 +32,13 @@ from feitian_sim.workloads.readiness import watch_start
 from feitian_sim.workloads.traces.account import TraceAccount
 
 _USER = "rds-oltp"
-#: Records of a range.
-_RANGE = 10
+#: The number of records that a range query reads.
+_RANGE_RECORDS = 10
+#: The key of the random stream that all arrivals of an open load share.
+_ARRIVALS = -1
+
+#: Executes the statements of one transaction, whose inputs are already drawn. A retry calls the function again.
+TransactionBody = Callable[[OpenTransaction], Steps]
 
 
 def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
@@ -45,6 +55,7 @@ class OltpClients:
     def __init__(self, config: RdsOltpLoad, name: str) -> None:
         self.config = config
         self.name = name
+        # Which transactions of the BenchBase file were kept and dropped; None without a file.
         self._account: TraceAccount | None = None
 
     def setup(self, context: LoadContext) -> None:
@@ -53,27 +64,35 @@ class OltpClients:
         self._context = context
         self._sim: Simulation = context.sim
         cell = context.cell(RdsCell)
-        weights = {"InsertRecord": 1.0} if config.weights.insert_record else config.weights.model_dump()
-        if config.file is not None:
-            with open_text(context.data_file(config.file)) as text:
-                named, self._account = read_mix(config.file, text.read())
-            weights = {TPCC.get(transaction, transaction): weight for transaction, weight in named.items()}
+        weights = self._read_weights()
         self._dataset = database_named(cell, self.name, config.database).dataset
-        wanted = TpccDataset if any(op in WAITS for op in weights) else RecordsDataset
-        if not isinstance(self._dataset, wanted):
-            kind = "tpcc" if wanted is TpccDataset else "records"
+        is_tpcc = any(op in TPCC.values() for op in weights)
+        if not isinstance(self._dataset, TpccDataset if is_tpcc else RecordsDataset):
+            kind = "tpcc" if is_tpcc else "records"
             raise ScenarioError(f"load {self.name}: the database {config.database} needs the dataset {{kind: {kind}}}")
         self._ops = tuple(op for op, weight in weights.items() if weight)
-        self._ends = tuple(accumulate(weight for weight in weights.values() if weight))
+        self._cumulative_weights = tuple(accumulate(weight for weight in weights.values() if weight))
         self._clients = [
             cell.client_of(endpoint, config.database, f"{self.name}-{number}", self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
         ]
-        self._draws: dict[int, Stream] = {}
-        self._inserted = count(1)
+        self._streams: dict[int, Stream] = {}
+        self._insert_numbers = count(1)
         cell.program.expected_pages[config.database].append(self._sample_pages)
-        self._driver = LoadDriver.of(context, self.name, self._start, config)
+        self._driver = LoadDriver.of(context, self.name, self._start_transaction, config)
         self._sim.final_probes.append(self._driver.emit_account)
+
+    def _read_weights(self) -> dict[str, float]:
+        """Return the weight of each type of transaction, from the BenchBase file or else from the scenario."""
+        config = self.config
+        if config.file is not None:
+            with open_text(self._context.data_file(config.file)) as text:
+                benchbase_weights, self._account = read_mix(config.file, text.read())
+            return {TPCC.get(transaction, transaction): weight for transaction, weight in benchbase_weights.items()}
+        if config.weights.insert_record:
+            # The configuration allows this weight only if all weights of TPC-C are 0.
+            return {"InsertRecord": 1.0}
+        return config.weights.model_dump()
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
@@ -89,69 +108,90 @@ class OltpClients:
         """See :class:`RunningLoad`."""
         return self._driver.check()
 
-    def _start(self, worker: int, ended: Ended) -> None:
-        """Start a randomly chosen transaction.
+    def _start_transaction(self, worker: int, ended: Ended) -> None:
+        """Start a randomly chosen transaction for the load driver.
 
         Each closed-loop client has its own random stream, since its next transaction starts when the previous one ends.
         """
-        entity = worker if self.config.arrival is None else -1
-        draws = self._draws.get(entity)
+        is_closed_loop = self.config.arrival is None
+        stream_key = worker if is_closed_loop else _ARRIVALS
+        draws = self._streams.get(stream_key)
         if draws is None:
-            draws = self._context.stream(self.name, "arrivals" if entity < 0 else f"client-{worker}", "operation")
-            self._draws[entity] = draws
-        self._sim.process(self._run(worker, self._draw_op(draws), draws, ended))
+            draws = self._context.stream(self.name, f"client-{worker}" if is_closed_loop else "arrivals", "operation")
+            self._streams[stream_key] = draws
+        self._sim.process(self._run_transaction(worker, self._draw_op(draws), draws, ended))
 
-    def _draw_op(self, draws: Stream) -> str:
-        return self._ops[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
-
-    def _draw_steps(self, worker: int, op: str, draws: Stream, inserted: Iterator[int]) -> Any:
-        """Draw the inputs of a transaction, and return its function. ``inserted`` numbers new records."""
-        if isinstance(self._dataset, TpccDataset):
-            warehouses = self._dataset.warehouses
-            return Terminal(worker % warehouses + 1, warehouses, draws).start(op)
-        return _execute_one_by_one([self._draw_statement(letter, draws, inserted) for letter in SHAPES[op]])
-
-    def _sample_pages(self, layout: Layout) -> Iterator[int]:
-        """Yield the pages of endless transactions like those of this load, from which buffer pools are warmed."""
-        draws, transaction = self._context.stream(self.name, "past", "operation"), DryRun(layout)
-        for worker in cycle(range(self.config.clients or 1)) if self.config.arrival is None else count():
-            yield from self._draw_steps(worker, self._draw_op(draws), draws, count(1))(transaction)
-
-    def _run(self, worker: int, op: str, draws: Stream, ended: Ended) -> Steps:
-        waits = WAITS.get(op) if self.config.arrival is None and self.config.terminal_waits else None
-        steps = self._draw_steps(worker, op, draws, self._inserted)
+    def _run_transaction(self, worker: int, op: str, draws: Stream, ended: Ended) -> Steps:
+        """Run one transaction, between the waits of a TPC-C terminal if configured, and report whether it succeeded."""
+        has_terminal_waits = self.config.arrival is None and self.config.terminal_waits
+        waits = WAITS.get(op) if has_terminal_waits else None
+        body = self._draw_body(worker, op, draws, self._insert_numbers)
         if waits is not None:
             yield self._sim.timeout(waits.keying_s * SECOND)
-        is_done = True
+        client = self._clients[worker % len(self._clients)]
+        has_succeeded = True
         try:
-            yield from self._clients[worker % len(self._clients)].transaction(steps, op)
+            yield from client.transaction(body, op)
         except RdsError as error:
-            is_done = error.code == DUPLICATE_KEY
+            # A duplicate key is the correct answer of a working database: the row to be inserted already exists.
+            has_succeeded = error.code == DUPLICATE_KEY
         if waits is not None:
             yield self._sim.timeout(waits.think_ns(draws))
-        ended(is_done)
+        ended(has_succeeded)
 
-    def _draw_statement(self, letter: str, draws: Stream, inserted: Iterator[int]) -> Statement:
-        """Build a statement on a random record; ``letter`` gives its type (:data:`~.mixes.SHAPES`)."""
+    def _sample_pages(self, layout: Layout) -> Iterator[int]:
+        """Yield, without end, the numbers of the pages that random transactions of this load would use.
+
+        Database servers fill their buffer pools from this sample, so that the run starts with warm caches.
+        """
+        draws = self._context.stream(self.name, "past", "operation")
+        dry_run = DryRun(layout)
+        is_closed_loop = self.config.arrival is None
+        workers = cycle(range(self.config.clients or 1)) if is_closed_loop else count()
+        for worker in workers:
+            body = self._draw_body(worker, self._draw_op(draws), draws, insert_numbers=count(1))
+            # In a dry run, the body yields page numbers in place of simulation events.
+            yield from body(dry_run)
+
+    def _draw_op(self, draws: Stream) -> str:
+        """Draw a type of transaction, in proportion to its weight."""
+        point = draws.uniform() * self._cumulative_weights[-1]
+        return self._ops[bisect_right(self._cumulative_weights, point, hi=len(self._ops) - 1)]
+
+    def _draw_body(self, worker: int, op: str, draws: Stream, insert_numbers: Iterator[int]) -> TransactionBody:
+        """Draw the inputs of a transaction of type ``op``. ``insert_numbers`` numbers the new records, from 1."""
+        if isinstance(self._dataset, TpccDataset):
+            warehouses = self._dataset.warehouses
+            terminal = Terminal(home=worker % warehouses + 1, warehouses=warehouses, draws=draws)
+            body: TransactionBody = terminal.start(op)
+            return body
+        return _build_body([self._draw_statement(kind, draws, insert_numbers) for kind in SHAPES[op]])
+
+    def _draw_statement(self, kind: StatementKind, draws: Stream, insert_numbers: Iterator[int]) -> Statement:
+        """Build a statement on a random initial record, or an insert of the next record after the initial ones."""
         assert isinstance(self._dataset, RecordsDataset), "these statements are for records"
-        number = 1 + draws.integer(self._dataset.count)
-        match letter:
-            case "r":
-                return SelectRange(RECORDS, (number,), (), _RANGE)
-            case "u":
-                return Update(RECORDS, (number,), add={"value": 1})
-            case "d":
-                return Delete(RECORDS, (number,))
-            case "i":
-                return Insert(RECORDS, (self._dataset.count + next(inserted),), {"value": 0})
-        return Select(RECORDS, (number,), letter == "l")
+        key = (1 + draws.integer(self._dataset.count),)
+        match kind:
+            case "select":
+                return Select(RECORDS, key)
+            case "select_for_update":
+                return Select(RECORDS, key, for_update=True)
+            case "select_range":
+                return SelectRange(RECORDS, low=key, high=(), limit=_RANGE_RECORDS)
+            case "update":
+                return Update(RECORDS, key, add={"value": 1})
+            case "delete":
+                return Delete(RECORDS, key)
+            case "insert":
+                new_key = (self._dataset.count + next(insert_numbers),)
+                return Insert(RECORDS, new_key, {"value": 0})
 
 
-def _execute_one_by_one(statements: list[Statement]) -> Any:
-    """Return a transaction function that executes the statements sequentially, one round trip each."""
+def _build_body(statements: list[Statement]) -> TransactionBody:
+    """Return a transaction body that executes the statements in order, with one round trip for each."""
 
-    def steps(t: OpenTransaction) -> Steps:
+    def execute(transaction: OpenTransaction) -> Steps:
         for statement in statements:
-            yield from t.do(statement)
+            yield from transaction.do(statement)
 
-    return steps
+    return execute
