@@ -228,7 +228,7 @@ class Master:
         scan_ns = self.context.config.heartbeat.scan
         for server in self.context.detector.pop_timed_out(now_ns // scan_ns * scan_ns):
             effects += self._declare_dead(server, now_ns)
-        self._retry(lambda retry: retry.due_ns <= now_ns)
+        self._queue_retries(lambda retry: retry.due_ns <= now_ns, now_ns)
         effects += [self.context.drop(*order) for order in self.context.orphans.take_due(now_ns, self._judge_orphan)]
         effects += self._files.reclaim(now_ns)
         effects += self._chunks.wake(now_ns)
@@ -501,9 +501,9 @@ class Master:
         else:
             self.context.repair.add([clone.chunk], now_ns, clone.queued_ns)
 
-    def _retry(self, is_due: Callable[[_Retry], bool]) -> None:
+    def _queue_retries(self, is_due: Callable[[_Retry], bool], now_ns: int) -> None:
         for retry in filter(is_due, self._retries):
-            self.context.repair.add([retry.chunk], retry.queued_ns)
+            self.context.repair.add([retry.chunk], now_ns, retry.queued_ns)
         self._retries = [retry for retry in self._retries if not is_due(retry)]
 
     def _is_short(self, chunk: int) -> bool:
@@ -535,7 +535,7 @@ class Master:
             return []
         self._given_up[server] = None
         effects = self._replicas.on_server_dead(server, now_ns)
-        self._retry(lambda retry: server in retry.servers)
+        self._queue_retries(lambda retry: server in retry.servers, now_ns)
         return effects
 
     def on_connection_closed(self, server: int, now_ns: int) -> list[Effect]:

@@ -299,7 +299,7 @@ def _count_unwritten_rounds(copy: Copy) -> float:
 def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
     """Add the time in which the gatherer sends the rebuilt piece on, between its decoding and its write.
 
-    A rebuild in phases gets these legs with those of its write (:func:`start_write`), so the longer of the two is left out.
+    A rebuild in phases gets these legs with those of its write (:func:`start_write`), so the longer time is left out.
     """
     target = int(table.server_of[copy.target_disk])
     size_bytes = copy.written_bytes // copy.weight
