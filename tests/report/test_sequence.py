@@ -118,6 +118,7 @@ def test_a_diagram_has_each_message_of_a_users_servers(scenario: Path):
         ({"kind": "network-partition", "duration": "9s", "groups": [["r0"], ["clients/m0"]]}, "p0-xp1"),
         ({"kind": "process-kill", "restart_after": "9s", "target": {"role": "plugin.peer"}}, "p1-xp2"),
         ({"kind": "process-pause", "duration": "300ms", "target": {"role": "plugin.counter"}}, "arrives at +300.0 ms"),
+        ({"kind": "process-pause", "duration": "300ms", "target": {"role": "plugin.counter"}}, "after its deadline\n"),
     ],
 )
 def test_a_message_that_is_lost_or_late_is_marked(scenario: Path, fault: dict[str, object], expected: str):

@@ -81,6 +81,10 @@ class Change(NamedTuple):
     peer: str = ""
 
 
+def _is_deadline(error: CallError | None) -> bool:
+    return error is not None and error.kind == "deadline"
+
+
 class MessageRecording:
     """Records the messages that are sent from ``from_ns`` to ``to_ns``, both included, and all their later arrivals.
 
@@ -199,7 +203,9 @@ class MessageRecording:
         request = fact.request
         if not self._count(time_ns, request.address, request.caller.address):
             return
-        if fact.error is not None:
+        if _is_deadline(fact.error):
+            text = f"{format_message(request.message)} is dropped after its deadline"
+        elif fact.error is not None:
             text = f"{format_message(request.message)} fails: {fact.error.kind}"
         elif fact.message is None:
             text = f"{format_message(request.message)} is done"
@@ -223,8 +229,8 @@ class MessageRecording:
         call = self._open_calls.pop(fact.number, None)
         if reply is not None and reply.error is fact.error:
             reply.arrivals_ns.append(time_ns)
-            reply.is_ignored = not fact.is_awaited
+            reply.is_ignored = not fact.is_awaited and not _is_deadline(fact.error)
         elif call is not None and fact.error is not None and fact.is_awaited and self.covers(time_ns):
-            outcome = "times out" if fact.error.kind == "deadline" else f"fails: {fact.error.kind}"
+            outcome = "times out" if _is_deadline(fact.error) else f"fails: {fact.error.kind}"
             text = f"{format_message(call.message)} {outcome}"
             self.changes.append(Change(self._position, time_ns, call.sender, text, peer=call.receiver))
