@@ -51,7 +51,7 @@ os.register_at_fork(after_in_child=_lock.reset_after_fork)
 
 
 @contextmanager
-def exclusive() -> Iterator[None]:
+def hold_process_lock() -> Iterator[None]:
     """Hold the lock in a block or, as a decorator, in a function. Reentrant. The first wait is reported on stderr."""
     if _lock.is_owned:
         yield

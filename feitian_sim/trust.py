@@ -42,7 +42,7 @@ _level = ContextVar("trust_level", default=Trust.NAMED)
 _announced: ContextVar[set[Path] | None] = ContextVar("announced_code", default=None)
 
 
-def trust_level() -> Trust:
+def get_trust_level() -> Trust:
     """Return the trust level currently in effect."""
     return _level.get()
 
@@ -60,7 +60,7 @@ def use_trust(level: Trust) -> Iterator[None]:
 @contextmanager
 def use_replay_trust() -> Iterator[None]:
     """Context manager or decorator for replaying saved results: lowers trust to ``NONE`` unless it is ``ALL``."""
-    with use_trust(Trust.ALL if trust_level() is Trust.ALL else Trust.NONE):
+    with use_trust(Trust.ALL if get_trust_level() is Trust.ALL else Trust.NONE):
         yield
 
 

@@ -41,7 +41,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         _limit_full_collections(patch)
         # Figures are built and written, but rendering them would take most of the time of many tests.
         if not item.get_closest_marker("rendered"):
-            patch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.image", lambda *_: b"<svg></svg>")
+            patch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.render_image", lambda *_: b"<svg></svg>")
         if item.get_closest_marker("slow") or item.get_closest_marker("release"):
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
@@ -97,7 +97,9 @@ def data_dir(request: pytest.FixtureRequest) -> Path:
 @pytest.fixture
 def limit_memory(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     """A function that replaces the memory limits of this process by its arguments."""
-    return lambda *limits: monkeypatch.setattr("feitian_sim.scenario.lint.batched_limits.memory_limits", lambda: limits)
+    return lambda *limits: monkeypatch.setattr(
+        "feitian_sim.scenario.lint.batched_limits.read_memory_limits", lambda: limits
+    )
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ import json
 import sys
 from pathlib import Path
 
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 
 from . import MARK, code_tour, gallery, glossary, reference, validation
 
@@ -41,7 +41,7 @@ def main() -> int:
     current = render_pages()
     if SCHEMA.exists():
         stored[SCHEMA] = SCHEMA.read_text(encoding="utf-8")
-    current[SCHEMA] = json.dumps(scenario_schema(), indent=2, ensure_ascii=False) + "\n"
+    current[SCHEMA] = json.dumps(build_scenario_schema(), indent=2, ensure_ascii=False) + "\n"
     outdated = sorted(path for path in stored | current if stored.get(path) != current.get(path))
     for path in outdated:
         print(path.relative_to(DOCS.parent))

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path
 
-from feitian_sim.cli.init import _command
+from feitian_sim.cli.init import _choose_subcommand
 from feitian_sim.experiments.shipped_scenarios import VALIDATION, ShippedScenario, list_shipped_scenarios
 
 from .markup import escaped, joined
@@ -32,7 +32,7 @@ def page() -> str:
 def _entry(scenario: ShippedScenario) -> Iterator[str]:
     yield f"### `{scenario.id}`"
     yield f"{escaped(scenario.question)} ([file](../../scenarios/{scenario.id}.yaml))"
-    command = _command(scenario, scenario.path.read_text(encoding="utf-8"))
+    command = _choose_subcommand(scenario, scenario.path.read_text(encoding="utf-8"))
     yield f"```sh\nfeitian init --example {scenario.id}\nfeitian {command} {scenario.path.name}\n```"
     if scenario.outside_data:
         files = ", ".join(f"`{name}`" for name in scenario.outside_data)

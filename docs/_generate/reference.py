@@ -10,17 +10,17 @@ from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario.invariants import list_invariants
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import (
     Explanation,
     _explain_key,
     explain,
     explain_model,
     explain_options,
-    keys,
+    list_scenario_keys,
 )
 from feitian_sim.scenario.reference.glossary import CHOICES
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 
 from .commands import render_commands
 from .design_table import render_design_table
@@ -34,7 +34,7 @@ _LISTS = {"faults": "faults", "load": "loads"}
 def pages() -> dict[str, str]:
     """The Markdown of each page by its path below docs/reference/, without ``.md``."""
     tree = _KeyTree()
-    sections = [key for key in keys() if key not in _LISTS and _children(_explain_key(key))]
+    sections = [key for key in list_scenario_keys() if key not in _LISTS and _children(_explain_key(key))]
     return {
         "faults": tree.kinds_page("faults", "Faults", "feitian list faults"),
         "loads": tree.kinds_page("load", "Loads", "feitian list workloads"),
@@ -139,10 +139,10 @@ def _keys_page(sections: list[str]) -> str:
         "default. In a terminal: `feitian explain KEY`.",
         *(
             _entry(_explain_key(key)) + (f" · *Keys:* [`{key}`]({targets[key]}.md)" if key in targets else "")
-            for key in keys()
+            for key in list_scenario_keys()
         ),
         # The loader resolves this key before the model sees the scenario, so only the schema describes it.
-        definition("extends", scenario_schema()["properties"]["extends"]["description"], {}),
+        definition("extends", build_scenario_schema()["properties"]["extends"]["description"], {}),
     )
 
 
@@ -152,7 +152,9 @@ def _metrics_page() -> str:
         "The numbers in a run's summary, for use in `expect` and `show`. A metric with statistics is named with one of "
         "them, as in `pangu.read_latency_s.p99`. In a terminal: `feitian list metrics` and `feitian explain METRIC`.",
     ]
-    for part, metrics in groupby(sorted(library(), key=lambda metric: metric.id), lambda metric: _part(metric.id)):
+    for part, metrics in groupby(
+        sorted(build_metric_table(), key=lambda metric: metric.id), lambda metric: _part(metric.id)
+    ):
         paragraphs.append(f"## `{part}`")
         for metric in metrics:
             facts = {
@@ -179,7 +181,7 @@ def _invariants_page() -> str:
         paragraphs.append(f"## `{part}`")
         for item in invariants:
             kind = "recovery" if item.when == "liveness" else "safety"
-            facts = {"Id": item.id, "Kind": kind, "To have it checked": item.advice()}
+            facts = {"Id": item.id, "Kind": kind, "To have it checked": item.suggest_remedy()}
             paragraphs.append(definition(item.name, item.claim, facts))
     return joined(*paragraphs)
 

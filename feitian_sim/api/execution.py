@@ -5,29 +5,29 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.runs.executors import engine_of
+from feitian_sim.experiments.runs.executors import create_engine
 from feitian_sim.experiments.runs.progress import print_note
 from feitian_sim.experiments.studies.result import Execution
 
 
-def execution_of(
+def build_execution(
     output: Path, jobs: int | None, engine: str, scheduler: str | None, figures: bool, **more: Any
 ) -> Execution:
     """Return the execution for the options of these names; ``more`` sets other fields. Notes go to stderr.
 
     Without ``jobs``, the study chooses their number.
     """
-    chosen = engine_of(engine, jobs or 1, scheduler)
+    chosen = create_engine(engine, jobs or 1, scheduler)
     return Execution(output, chosen, draw if figures else None, chooses_jobs=jobs is None, **more)
 
 
 def draw(folder: Path) -> list[Path]:
     """Write the figures and the HTML report of a results folder."""
     # Drawing needs matplotlib, whose import takes a second, so it is imported after the simulation.
-    from feitian_sim.report.figures.study.catalogue import no_figure_reason
+    from feitian_sim.report.figures.study.catalogue import explain_missing_figure
     from feitian_sim.report.render import report
 
     paths = report(folder)
-    if reason := no_figure_reason(folder):
+    if reason := explain_missing_figure(folder):
         print_note(f"no figure: {reason}")
     return paths

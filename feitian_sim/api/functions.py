@@ -13,7 +13,7 @@ import pandas as pd
 from pydantic import ValidationError
 
 from feitian_sim import scenario as scenarios
-from feitian_sim.api.execution import execution_of
+from feitian_sim.api.execution import build_execution
 from feitian_sim.api.inputs import (
     Call,
     Integer,
@@ -22,8 +22,8 @@ from feitian_sim.api.inputs import (
     Points,
     ScenarioLike,
     Vary,
+    expand_points,
     optional,
-    rows_of,
     whole,
 )
 from feitian_sim.api.results import (
@@ -41,7 +41,7 @@ from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.results.store import locate
-from feitian_sim.experiments.results.summary import units_of
+from feitian_sim.experiments.results.summary import index_units
 from feitian_sim.experiments.runs.executors import InProcessEngine
 from feitian_sim.experiments.runs.task import isolate
 from feitian_sim.experiments.sensitivity.study import Sensitivity
@@ -56,14 +56,14 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import ScenarioWarning
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.units import SECOND, parse_duration
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.runtime.subsystem import Subsystem
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.plugins.session_classes import SessionClasses
 from feitian_sim.scenario.source.fragments import VARIANT
 from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.trust import Trust, enable_announcements, trust_level, use_trust
+from feitian_sim.trust import Trust, enable_announcements, get_trust_level, use_trust
 
 AnyResults = Results | ComparisonResults | DesignResults | DurabilityResults | SensitivityResults
 _R = TypeVar("_R", bound=AnyResults)
@@ -74,7 +74,7 @@ RESULT_TYPES: dict[str, type[AnyResults]] = {
 }  # fmt: skip
 
 
-def _study(
+def _run_study(
     call: Call, kind: type[StudyKind], params: Mapping[str, Any], given: Mapping[str, Any], **fields: Any
 ) -> StudyResult[Any]:
     """Run a study with the arguments ``given`` to a function, and raise its warnings. ``fields`` add to the request."""
@@ -93,18 +93,18 @@ def _study(
         data=() if given["data"] is None else (Path(given["data"]),),
         **fields,
     )
-    execution = _execution(given)
+    execution = _parse_execution(given)
     with call.enter_work(1 if isinstance(execution.engine, InProcessEngine) else max(2, execution.engine.jobs)):
         return _warn(run_study(request, execution), stacklevel=5)
 
 
-def _execution(given: Mapping[str, Any]) -> Execution:
+def _parse_execution(given: Mapping[str, Any]) -> Execution:
     engine, jobs = str(given["engine"]), whole(given["jobs"], "jobs", 1)
     if engine not in ("local", "dask") and "://" not in engine:
         raise ScenarioError(
             f"engine: 'local', 'dask' or an address such as 'tcp://host:8786' is needed; found {engine!r}"
         )
-    return execution_of(
+    return build_execution(
         Path(given.get("output", "")),
         jobs,
         engine,
@@ -142,7 +142,7 @@ def _add_variants(call: Call, variants: Mapping[str, Mapping[str, Any]] | None, 
     return {VARIANT: list(variants), **call.axes(vary)} if variants else vary
 
 
-@exclusive()
+@hold_process_lock()
 def run(
     scenario: ScenarioLike,
     *,
@@ -168,10 +168,10 @@ def run(
     call = Call(scenario, overrides)
     call.overrides += () if baseline is None else (f"baseline={str(bool(baseline)).lower()}",)
     table = SUBSYSTEMS if subsystems is None else tuple(subsystems)
-    return _open(Results, raise_violation(_study(call, Run, {}, locals(), subsystems=table)), call)
+    return _open(Results, raise_violation(_run_study(call, Run, {}, locals(), subsystems=table)), call)
 
 
-@exclusive()
+@hold_process_lock()
 def sweep(
     scenario: ScenarioLike,
     points: Points | None = None,
@@ -202,7 +202,7 @@ def sweep(
     causes a RuntimeWarning. Raises ScenarioError for mistakes in the scenario itself, and if no point is valid.
     """
     call, unit_of = Call(scenario, overrides), units or {}
-    rows = [] if points is None else rows_of(points)
+    rows = [] if points is None else expand_points(points)
     keys = list(dict.fromkeys(key for row in rows for key in row))
     for key in ("seed", "runs"):
         if key in keys:
@@ -213,7 +213,7 @@ def sweep(
         if key not in keys:
             raise ScenarioError(f"units: no point has the key {key!r}; the keys are {', '.join(keys)}")
     listed = tuple(call.point(row, keys, unit_of) for row in rows)
-    done = _study(call, Sweep, {}, locals(), listed_points=tuple(dict(point.values) for point in listed))
+    done = _run_study(call, Sweep, {}, locals(), listed_points=tuple(dict(point.values) for point in listed))
     if points is None:
         listed, own = done.study.points, done.study.base.scenario.sweep
         keys = list(done.study.axes)
@@ -222,7 +222,7 @@ def sweep(
             {key: next((v for v in own.get(key, ()) if str(v) == text), text) for key, text in p.values} for p in listed
         ]
     cells = pd.DataFrame([{key: call.cell(value, key) for key, value in row.items()} for row in rows], columns=keys)
-    table = cells.rename_axis("point").reset_index().merge(_outcomes(done, listed), on="point")
+    table = cells.rename_axis("point").reset_index().merge(_tabulate_outcomes(done, listed), on="point")
     table.attrs = {"directory": str(done.directory), "digest": done.digest, "warnings": list(done.warnings)}
     if len(failed := table[table["error"] != ""]):
         first = f"point {failed['point'].iloc[0]}: {failed['error'].iloc[0]}"
@@ -231,9 +231,9 @@ def sweep(
     return table
 
 
-def _outcomes(done: StudyResult[Outcomes], points: Sequence[Point]) -> pd.DataFrame:
+def _tabulate_outcomes(done: StudyResult[Outcomes], points: Sequence[Point]) -> pd.DataFrame:
     """Return a row for each point, run and metric, or one row for a run that has no metrics."""
-    units = units_of(tuple(library()))
+    units = index_units(tuple(build_metric_table()))
     records = {(point, record.run): record for point, record in done.details.records}
     reasons = {(failure.point, failure.run): failure.reason for failure in done.details.failed}
     rows: list[tuple[Any, ...]] = []
@@ -250,7 +250,7 @@ def _outcomes(done: StudyResult[Outcomes], points: Sequence[Point]) -> pd.DataFr
     return pd.DataFrame(rows, columns=["point", "run", "metric", "value", "unit", "at_least", "error"])
 
 
-@exclusive()
+@hold_process_lock()
 def compare(
     scenario: ScenarioLike,
     vary: Vary | None = None,
@@ -297,13 +297,13 @@ def compare(
         "of": of,
         "max_runs": whole(max_runs, "max_runs", 2),
     }
-    done = _study(call, Compare, params, locals())
+    done = _run_study(call, Compare, params, locals())
     if not done.records:
         raise ScenarioError(f"all {len(done.failures)} runs failed; {done.failures[0]}")
     return _open(ComparisonResults, done, call)
 
 
-@exclusive()
+@hold_process_lock()
 def sensitivity(
     scenario: ScenarioLike,
     vary: Vary | None = None,
@@ -332,10 +332,10 @@ def sensitivity(
         "keys": [keys] if isinstance(keys, str) else keys,
         "max_runs": whole(max_runs, "max_runs", 1),
     }
-    return _open(SensitivityResults, _study(call, Sensitivity, params, locals()), call)
+    return _open(SensitivityResults, _run_study(call, Sensitivity, params, locals()), call)
 
 
-@exclusive()
+@hold_process_lock()
 def assess(
     scenario: ScenarioLike,
     vary: Vary | None = None,
@@ -377,10 +377,10 @@ def assess(
         "baseline": None if baseline is None else str(baseline),
         "objective": objective,
     }
-    return _open(DesignResults, _study(call, Assess, params, locals()), call)
+    return _open(DesignResults, _run_study(call, Assess, params, locals()), call)
 
 
-@exclusive()
+@hold_process_lock()
 def durability(
     scenario: ScenarioLike,
     vary: Vary | None = None,
@@ -401,10 +401,10 @@ def durability(
     ``target`` is a number of nines. Raises ScenarioError for mistakes in any variant, and if every variant fails.
     """
     call = Call(scenario, overrides)
-    return _open(DurabilityResults, _study(call, Durability, {"target": target}, locals()), call)
+    return _open(DurabilityResults, _run_study(call, Durability, {"target": target}, locals()), call)
 
 
-@exclusive()
+@hold_process_lock()
 def resume(
     directory: PathLike,
     *,
@@ -418,8 +418,8 @@ def resume(
 
     A study with your own code, or with files outside its folder, needs ``trust=True``.
     """
-    execution = _execution(locals())
-    with use_trust(Trust.ALL if trust else trust_level()), enable_announcements():
+    execution = _parse_execution(locals())
+    with use_trust(Trust.ALL if trust else get_trust_level()), enable_announcements():
         return load(_warn(kinds.resume(Path(directory), execution), stacklevel=4).directory)
 
 
@@ -493,7 +493,7 @@ def why(
     named: dict[tracing.Subject, Any] = {"request": request, "job": job, "chunk": chunk, "fact": fact}
     given, number = [subject for subject, name in named.items() if name is not None], whole(run, "run", 0)
     if len(given) != 1:
-        options = (option.removeprefix("--").partition(" ") for option, _ in tracing.examples(directory, number))
+        options = (option.removeprefix("--").partition(" ") for option, _ in tracing.list_examples(directory, number))
         examples = ", ".join(f"{subject}={name!r}" for subject, _, name in options)
         hint = examples or "fact='KIND:0', with a kind from results.kinds"
         raise ScenarioError(f"name exactly one of request, job, chunk and fact; for example: {hint}")
@@ -559,7 +559,11 @@ def _get_directory(results: Results | ComparisonResults | PathLike) -> Path:
 def _allow_repetition(results: Results | ComparisonResults | PathLike, *, trust: bool) -> Iterator[None]:
     """Provide the trust level, and the classes of this session, that repeating a run of ``results`` needs."""
     classes = results.session_classes if isinstance(results, Results | ComparisonResults) else None
-    with use_trust(Trust.ALL if trust else trust_level()), enable_announcements(), (classes or SessionClasses()).active():
+    with (
+        use_trust(Trust.ALL if trust else get_trust_level()),
+        enable_announcements(),
+        (classes or SessionClasses()).activate(),
+    ):
         try:
             yield
         except ScenarioError as error:
@@ -568,7 +572,7 @@ def _allow_repetition(results: Results | ComparisonResults | PathLike, *, trust:
             raise
 
 
-@exclusive()
+@hold_process_lock()
 def load(directory: PathLike) -> AnyResults:
     """Open a results folder, and return what the function of its study returned. Executes no code.
 
@@ -576,5 +580,5 @@ def load(directory: PathLike) -> AnyResults:
     Raises EnvironmentFailure if ``directory`` is no results folder.
     """
     folder = locate(Path(directory))
-    kind = kinds.kind_of(folder)
+    kind = kinds.read_study_kind(folder)
     return RESULT_TYPES[kind.name](folder) if (folder / kind.document_file).is_file() else Results(folder)

@@ -53,7 +53,7 @@ class Call:
             self._folder = self.origin.absolute().parent
         else:
             raise ScenarioError(f"scenario: a path or a dict is needed; found {type(scenario).__name__}")
-        self.overrides = self._settings(overrides)
+        self.overrides = self._format_overrides(overrides)
 
     @contextmanager
     def enter_work(self, jobs: int = 1) -> Iterator[None]:
@@ -64,7 +64,7 @@ class Call:
                 f"{name} exists only in this process, but jobs={jobs}: pass jobs=1, or save the class in a file beside "
                 f"the scenario and name it as 'file.py:{name}'"
             )
-        with enable_announcements(), self.classes.active():
+        with enable_announcements(), self.classes.activate():
             yield
 
     def plain(self, value: Any, key: str, depth: int = 0) -> Any:
@@ -83,9 +83,9 @@ class Call:
             }
         if _is_list(value):
             return [self.plain(item, f"{key}[{index}]", depth + 1) for index, item in enumerate(value)]
-        return self._scalar(value, key or DICT_NAME)
+        return self._convert_scalar(value, key or DICT_NAME)
 
-    def _scalar(self, value: Any, key: str) -> Any:
+    def _convert_scalar(self, value: Any, key: str) -> Any:
         if value is None or isinstance(value, str):
             return value if value is None else str(value)
         if isinstance(value, bool | np.bool_):
@@ -95,7 +95,7 @@ class Call:
         if isinstance(value, timedelta | np.timedelta64):
             return units.format_duration(pd.Timedelta(value).value)
         if isinstance(value, Real | Decimal):
-            return _number(value, key)
+            return _convert_number(value, key)
         if isinstance(value, os.PathLike):
             # A path object is relative to the current folder, as everywhere in Python.
             return str(Path(value) if self._folder == Path.cwd() else Path(value).absolute())
@@ -106,7 +106,7 @@ class Call:
                 else "pass a number, text, a list, a dict or a policy"
             )
             raise ScenarioError(f"{key}: a value of type {type(value).__name__} cannot be used; {hint}")
-        return self.classes.reference(value)
+        return self.classes.register(value)
 
     def text(self, value: Any, key: str) -> str:
         """Format a value in the syntax of ``--set``. Text is taken as it is, and so is read as YAML."""
@@ -121,7 +121,10 @@ class Call:
             raise ScenarioError(
                 f"vary: a dict such as {{'pangu.replicas': [2, 3]}} is needed; found {type(vary).__name__}"
             )
-        return {key: tuple(self.text(value, key) for value in _values(key, given)) for key, given in (vary or {}).items()}
+        return {
+            key: tuple(self.text(value, key) for value in _require_values(key, given))
+            for key, given in (vary or {}).items()
+        }
 
     def point(self, row: Mapping[str, Any], keys: Iterable[str], unit_of: Mapping[str, str]) -> Point:
         """Convert one point of a sweep, with its values in the order of ``keys``. A missing value sets nothing."""
@@ -145,16 +148,16 @@ class Call:
             return value
         return str(value) if isinstance(value, os.PathLike) else self.text(value, key).replace(PREFIX, "")
 
-    def _settings(self, overrides: Overrides) -> tuple[str, ...]:
+    def _format_overrides(self, overrides: Overrides) -> tuple[str, ...]:
         if isinstance(overrides, Mapping | pd.Series):
             return tuple(f"{key}={self.text(value, str(key))}" for key, value in overrides.items())
-        found = (overrides,) if isinstance(overrides, str) else () if overrides is None else tuple(overrides)
-        if not all(isinstance(setting, str) for setting in found):
+        settings = (overrides,) if isinstance(overrides, str) else () if overrides is None else tuple(overrides)
+        if not all(isinstance(setting, str) for setting in settings):
             raise ScenarioError(f"overrides: a dict, or a list of 'key=value', is needed; found {overrides!r}")
-        return found
+        return settings
 
 
-def rows_of(points: Points) -> list[dict[str, Any]]:
+def expand_points(points: Points) -> list[dict[str, Any]]:
     """Return the points of a sweep as one dict each. Raises ScenarioError."""
     rows: list[Any]
     if isinstance(points, pd.DataFrame):
@@ -162,7 +165,7 @@ def rows_of(points: Points) -> list[dict[str, Any]]:
             raise ScenarioError(f"points: the column {points.columns[points.columns.duplicated()][0]} is given twice")
         rows = points.to_dict("records")
     elif isinstance(points, Mapping):
-        grid = itertools.product(*(_values(key, values) for key, values in points.items()))
+        grid = itertools.product(*(_require_values(key, values) for key, values in points.items()))
         rows = [dict(zip(points, values, strict=True)) for values in grid]
     else:
         rows = list(points) if _is_list(points) else [points]
@@ -179,7 +182,7 @@ def rows_of(points: Points) -> list[dict[str, Any]]:
 
 def whole(value: Any, name: str, minimum: int) -> int:
     """Return the argument ``name`` as an int. Raises ScenarioError."""
-    number = _number(value, name) if isinstance(value, Real) and not isinstance(value, bool) else None
+    number = _convert_number(value, name) if isinstance(value, Real) and not isinstance(value, bool) else None
     if not isinstance(number, int) or number < minimum:
         raise ScenarioError(f"{name}: a whole number of at least {minimum} is needed; found {value!r}")
     return number
@@ -190,7 +193,7 @@ def optional(value: Any, name: str, minimum: int) -> int | None:
     return None if value is None else whole(value, name, minimum)
 
 
-def _number(value: Any, key: str) -> int | float:
+def _convert_number(value: Any, key: str) -> int | float:
     if isinstance(value, int | np.integer):
         return int(value)
     # The text of a float32 is 0.1, where its value as a float is 0.10000000149.
@@ -209,7 +212,7 @@ def _is_list(value: Any) -> bool:
     return isinstance(value, lists) and not isinstance(value, str | bytes)
 
 
-def _values(key: str, values: Any) -> list[Any]:
-    if not _is_list(values) or not (found := list(values)):
+def _require_values(key: str, values: Any) -> list[Any]:
+    if not _is_list(values) or not (listed := list(values)):
         raise ScenarioError(f"{key}: a list of one or more values is needed; found {values!r}. To set one, use overrides")
-    return found
+    return listed

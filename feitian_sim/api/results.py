@@ -13,7 +13,7 @@ import pandas as pd
 
 from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.assessment.table import read_table
-from feitian_sim.experiments.kinds import kind_of
+from feitian_sim.experiments.kinds import read_study_kind
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
 from feitian_sim.experiments.runs.stored_requests import tabulate_requests
@@ -101,7 +101,7 @@ class _Plotted(_Study):
         from feitian_sim.report.plots import Plots
 
         directory = self.directory.absolute()
-        return Plots(directory) if kind_of(directory).name == "run" else StudyPlots(directory)
+        return Plots(directory) if read_study_kind(directory).name == "run" else StudyPlots(directory)
 
 
 class Results(_Plotted, reader.Results):
@@ -159,17 +159,19 @@ class ComparisonResults(_Plotted):
     @cached_property
     def document(self) -> dict[str, Any]:
         """Content of comparison.json: values, intervals, differences, definitions."""
-        return self._files.json("comparison.json")
+        return self._files.parse_json("comparison.json")
 
     @cached_property
     def table(self) -> pd.DataFrame:
         """Rows, one per metric and variant: value, interval, difference to the baseline and its interval."""
-        return pd.read_csv(StringIO(self._files.text("comparison.csv")))
+        return pd.read_csv(StringIO(self._files.get_text("comparison.csv")))
 
     @cached_property
     def overview(self) -> pd.DataFrame:
         """The main table, by ``section`` and ``metric``: ``label``, base ``unit``, each variant's mean, ``note``."""
-        table = pd.read_csv(StringIO(self._files.text("overview.csv")), dtype={"section": str, "unit": str, "note": str})
+        table = pd.read_csv(
+            StringIO(self._files.get_text("overview.csv")), dtype={"section": str, "unit": str, "note": str}
+        )
         return table.fillna({"section": "", "unit": "", "note": ""}).set_index(["section", "metric"])
 
     def values(self, metric: str) -> dict[str, float]:
@@ -191,7 +193,7 @@ class DesignResults(_Study):
     def __init__(self, directory: str | Path) -> None:
         super().__init__(directory, "assessment.json", "assessment.csv")
         #: The content of assessment.json.
-        self.document = self._files.json("assessment.json")
+        self.document = self._files.parse_json("assessment.json")
         #: The same as objects, with every simulated loss: see ``columns[0].assessments[0]``.
         self.designs = read_table(self.document)
 
@@ -214,7 +216,7 @@ class DesignResults(_Study):
         ``outcome`` is that of a failed repair. ``comparable`` is 0 for a value that meets no requirement and wins no
         objective, and ``qualifier`` says why, as in "room for a disk only".
         """
-        return pd.read_csv(StringIO(self._files.text("assessment.csv")))
+        return pd.read_csv(StringIO(self._files.get_text("assessment.csv")))
 
     @property
     def layouts(self) -> pd.DataFrame:
@@ -245,7 +247,7 @@ class DurabilityResults(_Study):
 
     def __init__(self, directory: str | Path) -> None:
         super().__init__(directory, "durability.json")
-        self.document = self._files.json("durability.json")
+        self.document = self._files.parse_json("durability.json")
 
     @property
     def summary(self) -> pd.DataFrame:
@@ -276,7 +278,7 @@ class SensitivityResults(_Study):
 
     def __init__(self, directory: str | Path) -> None:
         super().__init__(directory, Sensitivity.document_file)
-        self._findings = Findings.model_validate(self._files.json(Sensitivity.document_file))
+        self._findings = Findings.model_validate(self._files.parse_json(Sensitivity.document_file))
         #: The name of the metric.
         self.metric: str = self._findings.metric
         #: The keys that the runs used and that were never changed, by reason.
@@ -322,7 +324,7 @@ class CheckResults(Displayed):
     def __init__(self, checked: Checked) -> None:
         self._checked = checked
         #: What ``feitian check --json`` prints.
-        self.document = checked.document()
+        self.document = checked.dump()
         #: Whether the check passed, as by the exit code of the command.
         self.ok = not checked.failed
         #: The number of seeds that were run.
@@ -365,12 +367,12 @@ class WhyResults(Displayed):
 
     def __init__(self, found: Why, *, unfolded: bool) -> None:
         #: What ``feitian why --json`` prints.
-        self.document = found.document(unfolded=unfolded)
+        self.document = found.dump(unfolded=unfolded)
         #: The event, with its time.
         self.title = found.title
         #: The root cause: a fault, the arrival of a request, or the start.
         self.root = found.root
-        rows = [(line.time_s, line.took_s, "; ".join(line.texts)) for line in found.lines(unfolded=unfolded)]
+        rows = [(line.time_s, line.took_s, "; ".join(line.texts)) for line in found.format_lines(unfolded=unfolded)]
         #: The steps, the newest first: ``time_s``, ``took_s``, ``what``.
         self.table = pd.DataFrame(rows, columns=["time_s", "took_s", "what"])
 

@@ -22,7 +22,7 @@ from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Holder, Need, Verdict
 from feitian_sim.zhongkui import Capability, Grant, Keyring, Reason, Revocations, answer, answers, verify
-from feitian_sim.zhongkui.verify import permits
+from feitian_sim.zhongkui.verify import find_denial_reason
 
 #: Earlier than any clock reading.
 _LONG_AGO_NS = -(1 << 62)
@@ -36,14 +36,14 @@ class Known:
     def __init__(self, capability: Capability, from_ns: int, until_ns: int) -> None:
         self.from_ns = from_ns
         self.subject = capability.subject
-        self.permits = _permits_of(capability.grant)
+        self.permits = _memoize_permits(capability.grant)
         self.until_ns = until_ns
 
 
 @lru_cache(maxsize=256)
-def _permits_of(grant: Grant) -> Callable[[str, str], Reason | None]:
-    """Return a memoized permission check (:func:`permits`) for one grant, to avoid hashing it on each call."""
-    return lru_cache(maxsize=1 << 10)(partial(permits, grant))
+def _memoize_permits(grant: Grant) -> Callable[[str, str], Reason | None]:
+    """Return a memoized permission check (:func:`find_denial_reason`) for one grant, to avoid hashing it on each call."""
+    return lru_cache(maxsize=1 << 10)(partial(find_denial_reason, grant))
 
 
 class MachineTrust:
@@ -97,7 +97,7 @@ class Authorizer:
         if sim.facts.wants(RulesSet):
             sim.emit(RulesSet(CELL, config.skew, config.lifetime, config.overlap))
 
-    def trust(self, machine: str) -> MachineTrust:
+    def get_trust(self, machine: str) -> MachineTrust:
         """The trust state of a machine."""
         trust = self._trusts.get(machine)
         if trust is None:
@@ -107,7 +107,7 @@ class Authorizer:
 
     def learn(self, machine: str, keyring: Keyring, revocations: Revocations) -> None:
         """Apply a key and revocation update on a machine, and clear its cache of verified capabilities."""
-        trust = self.trust(machine)
+        trust = self.get_trust(machine)
         if keyring.version < trust.keyring.version or revocations.version < trust.revocations.version:
             return
         if (keyring.version, revocations.version) == (trust.keyring.version, trust.revocations.version):
@@ -128,11 +128,11 @@ class Authorizer:
         for reported in self.on_hold:
             reported(holder)
 
-    def know(self, machine: str, credential: Any) -> None:
+    def mark_verified(self, machine: str, credential: Any) -> None:
         """Mark a credential's initial capabilities as verified by ``machine`` before time 0."""
-        self.trust(machine).known_before[credential.subject] = None
+        self.get_trust(machine).known_before[credential.subject] = None
 
-    def login(self, credential: Any, nonce: bytes) -> tuple[bytes, int]:
+    def answer_challenge(self, credential: Any, nonce: bytes) -> tuple[bytes, int]:
         """Answer a login challenge; return the proof of key ownership and its CPU cost."""
         self.cpu_ns += self._config.sign_cpu
         return answer(self.signatures, credential.key, credential.subject, nonce), self._config.sign_cpu
@@ -141,13 +141,13 @@ class Authorizer:
         """Verify that ``proof`` is the subject's answer to the login challenge ``nonce``."""
         self.logins += 1
         self.cpu_ns += self._config.verify_cpu
-        right = answers(self.signatures, self._issuer.key_of(subject).public, subject, nonce, proof)
+        right = answers(self.signatures, self._issuer.derive_key_pair(subject).public, subject, nonce, proof)
         if right:
             return Verdict("", self._config.verify_cpu)
         self._deny("-", subject, "login", "-", Reason.NOT_ANSWERED)
         return Verdict(Reason.NOT_ANSWERED.value, self._config.verify_cpu)
 
-    def present(self, credential: Any, need: Need, message: Any) -> Capability | None:
+    def choose_capability(self, credential: Any, need: Need, message: Any) -> Capability | None:
         """Select the caller's capability to send with ``message``, preferring one that covers ``need``."""
         fitting: Capability | None = credential.find_capability(need, message)
         return fitting
@@ -157,7 +157,7 @@ class Authorizer:
         self.checked += 1
         if not permission:
             return self._check_without_capability(machine, subject, resource)
-        trust = self._trusts.get(machine) or self.trust(machine)
+        trust = self._trusts.get(machine) or self.get_trust(machine)
         known = trust.known.get(capability)
         clock = trust.clock
         now_ns = self._sim.now if clock is None or clock.wall_is_true else clock.wall_ns
@@ -206,7 +206,7 @@ class Authorizer:
             self._sim.emit(CapabilityInspected(*checked, reason.value if reason is not None else ""))
         if reason is None:
             if known is None:
-                known = Known(capability, self._from_ns(capability), self._until_ns(trust, capability))
+                known = Known(capability, self._from_ns(capability), self._compute_valid_until_ns(trust, capability))
                 self._valid[capability] = updates, known
             trust.known[capability] = known
             reason = Reason.OTHER_SUBJECT if subject != capability.subject else None
@@ -223,10 +223,10 @@ class Authorizer:
         starts_ns = max(link.grant.not_before_ns for link in capability.chain)
         return starts_ns - self._config.skew if starts_ns else _LONG_AGO_NS
 
-    def _until_ns(self, trust: MachineTrust, capability: Capability) -> int:
+    def _compute_valid_until_ns(self, trust: MachineTrust, capability: Capability) -> int:
         """End of the period in which a cached verification is valid."""
         ends = [link.grant.expires_ns for link in capability.chain]
-        key = trust.keyring.key(capability.chain[0].key_id)
+        key = trust.keyring.find_key(capability.chain[0].key_id)
         if key is not None:
             ends.append(key.good_until_ns)
         return min(ends) + self._config.skew

@@ -24,9 +24,9 @@ from feitian_sim.zhongkui import (
     Signatures,
     SigningKey,
     delegate,
-    key_pair,
+    derive_key_pair,
 )
-from feitian_sim.zhongkui.verify import permits
+from feitian_sim.zhongkui.verify import find_denial_reason
 
 CELL = "cell"
 #: Resources to which every user of the cell has access.
@@ -38,7 +38,7 @@ MODULE_PERMISSIONS = ("call", "create", "delegate", "delete", "list", "read", "w
 
 
 @lru_cache(64)
-def _initial_grant(resources: tuple[str, ...], permissions: tuple[str, ...], lifetime_ns: int) -> Grant:
+def _create_initial_grant(resources: tuple[str, ...], permissions: tuple[str, ...], lifetime_ns: int) -> Grant:
     """The grant that thousands of processes share."""
     return Grant.of(resources, permissions, 0, lifetime_ns)
 
@@ -92,7 +92,7 @@ class Credential:
             return self.capabilities[0]
         resource = need.of(message)
         for capability in self.capabilities:
-            if permits(capability.grant, need.permission, resource) is None:
+            if find_denial_reason(capability.grant, need.permission, resource) is None:
                 return capability
         return self.capabilities[0] if self.capabilities else None
 
@@ -127,14 +127,14 @@ class CredentialIssuer:
 
     def get_signing_key(self, number: int) -> KeyPair:
         """Return Zhongkui's signing key with the given sequence number."""
-        return self.key_of(f"zhongkui#{number}")
+        return self.derive_key_pair(f"zhongkui#{number}")
 
-    def key_of(self, subject: str) -> KeyPair:
+    def derive_key_pair(self, subject: str) -> KeyPair:
         """The key pair of a subject."""
         key = self._keys.get(subject)
         if key is None:
-            parts = (self._sim.random_bytes("zhongkui.key", subject, half) for half in ("first", "second"))
-            key = self._keys[subject] = key_pair(b"".join(parts))
+            parts = (self._sim.derive_random_bytes("zhongkui.key", subject, half) for half in ("first", "second"))
+            key = self._keys[subject] = derive_key_pair(b"".join(parts))
         return key
 
     def issue(
@@ -160,9 +160,9 @@ class CredentialIssuer:
         The delegation is not validated. The signature is emitted as a fact, so checkers can distinguish it from a
         forgery.
         """
-        key = self.key_of(signer)
+        key = self.derive_key_pair(signer)
         return self._emit_signed(
-            delegate(above, key, self._allocate_serial(), subject, self.key_of(subject).public, grant), key
+            delegate(above, key, self._allocate_serial(), subject, self.derive_key_pair(subject).public, grant), key
         )
 
     def _emit_signed(self, capability: Capability, signer: KeyPair) -> Capability:
@@ -181,36 +181,36 @@ class CredentialIssuer:
         return self._sign(f"{subject}@{now_ns}", subject, grant, epoch, key)
 
     def _sign(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
-        fields = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
+        fields = (cell, serial, subject, self.derive_key_pair(subject).public, grant, epoch, key.key_id, subject, None)
         return self._emit_signed(Capability(*fields, self.signatures.sign(key, Capability(*fields, b"").body)), key)
 
     # Initial credentials
 
-    def module(self, role: str, machine: str) -> Credential:
+    def issue_for_module(self, role: str, machine: str) -> Credential:
         """Return the credential of a platform service process on a machine; it is unchanged by restarts."""
-        return self._credential(f"module:{role}@{machine}", (*MODULE_RESOURCES, *self._more), MODULE_PERMISSIONS)
+        return self._ensure_credential(f"module:{role}@{machine}", (*MODULE_RESOURCES, *self._more), MODULE_PERMISSIONS)
 
-    def user(self, name: str) -> Credential:
+    def issue_for_user(self, name: str) -> Credential:
         """The credential of a user of the cell."""
-        return self._credential(f"user:{name}", (*USER_RESOURCES, *self._more), USER_PERMISSIONS)
+        return self._ensure_credential(f"user:{name}", (*USER_RESOURCES, *self._more), USER_PERMISSIONS)
 
-    def operator(self) -> Credential:
+    def issue_for_operator(self) -> Credential:
         """Return the credential of the cluster's operator.
 
         It permits key rotation, revocation, adding and removing machines, and rollouts (with Dayu). With ECS, it also
         permits draining VMs, databases or routers from their hosts.
         """
         resources = ("fuxi://cell/.machines", "nuwa://cell/.servers", "pangu://cell/.servers", "zhongkui://cell/**")
-        return self._credential("operator", (*resources, *self._administered), ("admin",))
+        return self._ensure_credential("operator", (*resources, *self._administered), ("admin",))
 
-    def _credential(self, subject: str, resources: tuple[str, ...], permissions: tuple[str, ...]) -> Credential:
+    def _ensure_credential(self, subject: str, resources: tuple[str, ...], permissions: tuple[str, ...]) -> Credential:
         credential = self._credentials.get(subject)
         if credential is None:
             self._policies[subject] = (resources, permissions)
-            grant = _initial_grant(resources, permissions, self._config.lifetime)
+            grant = _create_initial_grant(resources, permissions, self._config.lifetime)
             make = partial(self._issue_initial, self._allocate_serial(), subject, grant)
             credential = self._credentials[subject] = Credential(subject, grant.expires_ns, make)
         return credential
 
     def _issue_initial(self, serial: str, subject: str, grant: Grant) -> tuple[KeyPair, tuple[Capability, ...]]:
-        return self.key_of(subject), (self._sign(serial, subject, grant, 0, self.signing),)
+        return self.derive_key_pair(subject), (self._sign(serial, subject, grant, 0, self.signing),)

@@ -88,7 +88,7 @@ class Renewal:
             return
         share = sim.stream("zhongkui.renewal", self._credential.subject).at(0)
         due_ns = latest_ns - int(early_ns * share)
-        self._endpoint.owner.timer(max(0, due_ns - sim.now), self._on_due)
+        self._endpoint.owner.start_timer(max(0, due_ns - sim.now), self._on_due)
 
     def _on_due(self) -> None:
         if self._endpoint.is_retired:

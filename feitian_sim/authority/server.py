@@ -106,9 +106,9 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if self.term is not None:
             self._renew(self.term, call)
             return
-        trust = self._authorizer.trust(self.machine.name)
+        trust = self._authorizer.get_trust(self.machine.name)
         blocks_election = call.message.has_expired and call.subject.startswith(_ELECTORS)
-        if blocks_election and not self.client.is_connected and not trust.revocations.min_epoch(call.subject):
+        if blocks_election and not self.client.is_connected and not trust.revocations.get_min_epoch(call.subject):
             self._renew(AuthorityState(trust.keyring, trust.revocations), call)
         else:
             call.fail(NOT_SERVING)
@@ -118,7 +118,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if subject in state.barred:
             call.fail(f"{subject} is barred")
             return
-        epoch = state.revocations.min_epoch(subject)
+        epoch = state.revocations.get_min_epoch(subject)
         key = self._issuing.get_signing_key(len(state.keyring.keys) - 1)
         capability = self._issuing.renew(subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
@@ -138,7 +138,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if self.term is not None:
             call.reply(_build_updates(self.term))
             return
-        trust = self._authorizer.trust(self.machine.name)
+        trust = self._authorizer.get_trust(self.machine.name)
         local = AuthorityState(trust.keyring, trust.revocations)
         if call.message.newer_than is not None and local.version > call.message.newer_than:
             call.reply(_build_updates(local))

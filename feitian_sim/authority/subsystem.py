@@ -6,7 +6,7 @@ from feitian_sim.authority import metrics
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.loads.config import KeyRotationLoad
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, every_machine, one_per_rack
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 
 ZHONGKUI = Subsystem(
     name="zhongkui",
@@ -15,16 +15,16 @@ ZHONGKUI = Subsystem(
     title="Zhongkui (security)",
     summary=(
         SummaryRow("zhongkui.leaderless_s.max", "Longest time without a leader"),
-        if_positive("zhongkui.attempts_count", "Attack requests"),
+        show_if_positive("zhongkui.attempts_count", "Attack requests"),
         SummaryRow(
             "zhongkui.unauthorised_count",
             "Successful attacks",
             if_positive=("zhongkui.attempts_count", "zhongkui.unauthorised_count"),
         ),
-        if_positive("zhongkui.denied_count", "Requests denied"),
+        show_if_positive("zhongkui.denied_count", "Requests denied"),
     ),
     build="feitian_sim.authority.wiring:AuthorityCell",
-    invariants="feitian_sim.authority.invariants:invariants",
+    invariants="feitian_sim.authority.invariants:create_invariants",
     needs=("nuwa",),
     automatic=True,
     roles={

@@ -31,7 +31,7 @@ class AuthorityCell:
         self.addresses = addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in peers]
         # The agents first: a machine that restarts starts its processes in the order in which they were made.
         self.agents = [
-            KeyUpdateAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines
+            KeyUpdateAgent(sim, kuafu, machine, issuer, authorizer, self.get_resolver, addresses) for machine in machines
         ]
         self.servers = context.servers(
             AUTHORITY_ROLE,
@@ -52,6 +52,6 @@ class AuthorityCell:
         for agent in self.agents:
             context.host(agent.process.daemon)
 
-    def resolver(self, machine: Machine) -> NameResolver:
+    def get_resolver(self, machine: Machine) -> NameResolver:
         """The name resolver of a machine."""
         return self._nuwa.agent(machine).resolver

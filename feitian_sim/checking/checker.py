@@ -32,7 +32,7 @@ class Checker:
             is_awaited = config.end_early is not None and invariant.when == "liveness"
             if not invariant.is_evaluating and not invariant.is_built_on and not is_awaited:
                 continue
-            for kind, subscribe in invariant.subscriptions().items():
+            for kind, subscribe in invariant.build_subscriptions().items():
                 facts.subscribe(kind, subscribe)
 
     @contextmanager

@@ -51,18 +51,18 @@ class Linearizable(Invariant, ABC):
             if fact.outcome == "ok":
                 # A key that is listed twice gets a value that no client wrote.
                 values = [entry.partition("=")[2] for entry in fact.result.split() if entry.startswith(f"{name}=")]
-                self.history.ok(read, "&".join(values) or None, now_ns)
+                self.history.record_ok(read, "&".join(values) or None, now_ns)
             else:
                 self.history.fail(read, now_ns)
         operation = self._open.pop((fact.client, fact.number), None)
         if operation is None:
             return
         if fact.outcome == "ok":
-            self.history.ok(operation, self.parse_result(operation.op, fact.result), now_ns)
+            self.history.record_ok(operation, self.parse_result(operation.op, fact.result), now_ns)
         elif fact.outcome == "fail":
             self.history.fail(operation, now_ns)
         else:
-            self.history.unknown(operation)
+            self.history.record_unknown(operation)
 
     def locate(self, load: str, name: str) -> tuple[str, Any]:
         """Return the history key of a load's key ``name``, and the argument of a ``get`` of it."""

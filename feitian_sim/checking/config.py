@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from pydantic import Field, NonNegativeInt, model_validator
 
-from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel import Duration, StrictModel, mark_as_text
 
 Gauge = Literal["events", "timers", "messages_per_s", "sessions", "watches", "grants", "workers"]
 
@@ -44,15 +44,15 @@ class BudgetConfig(StrictModel):
         description="Copies that each chunk has again in the end (count); default 3, or pangu.replicas if that is less.",
     )
 
-    def down_of(self, members: int) -> int:
+    def compute_max_down(self, members: int) -> int:
         """Return how many of a replicated log's ``members`` may be down at the same time."""
         return min(2, (members - 1) // 2) if self.servers_down is None else self.servers_down
 
-    def within(self, tolerated: Collection[int], sizes: Iterable[int]) -> BudgetConfig:
+    def limit_to_tolerated(self, tolerated: Collection[int], sizes: Iterable[int]) -> BudgetConfig:
         """Lower the default of ``servers_down`` to what user-defined quorums tolerate; ``sizes``: of all logs."""
         if not tolerated or self.servers_down is not None:
             return self
-        return self.model_copy(update={"servers_down": min(*tolerated, *map(self.down_of, sizes))})
+        return self.model_copy(update={"servers_down": min(*tolerated, *map(self.compute_max_down, sizes))})
 
 
 class LivenessConfig(StrictModel):
@@ -82,7 +82,7 @@ class EndEarlyConfig(StrictModel):
         "timeouts of the scenario.",
     )
     check_every: Duration = Field(
-        default=written("50ms"), gt=0, description="Interval at which this is tested; default 50ms."
+        default=mark_as_text("50ms"), gt=0, description="Interval at which this is tested; default 50ms."
     )
     full_run_share: float = Field(
         default=0.25,
@@ -112,10 +112,12 @@ class CheckConfig(StrictModel):
         "the systems that serve the loads that start before faults_until.",
     )
     faults_until: Duration = Field(
-        default=written("3s"), gt=0, description="Faults are drawn up to this time, then the core is healed; default 3s."
+        default=mark_as_text("3s"),
+        gt=0,
+        description="Faults are drawn up to this time, then the core is healed; default 3s.",
     )
     converge: Duration = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Everything must work again within this time after the core is healed; default 5s. Source: chosen "
         "longer than the sum of the scenario's longest timeouts: session, reconnection, election. See also "

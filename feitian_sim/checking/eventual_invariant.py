@@ -110,7 +110,7 @@ class Core(Invariant):
         """Whether each replicated log has quorums running on healed machines, with their disks intact."""
         quorums = [role for role in self.roles.values() if role.is_quorum]
         have_quorums = all(self.has_quorums(role, self.list_running(role.role)) for role in quorums)
-        return have_quorums and not self._recoverable.rejection_reason()
+        return have_quorums and not self._recoverable.explain_rejection()
 
 
 class EventualInvariant(Invariant, ABC):

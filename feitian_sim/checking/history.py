@@ -111,7 +111,7 @@ class History:
         self.operations.append(operation)
         return operation
 
-    def ok(self, operation: Operation, result: object, now: int) -> None:
+    def record_ok(self, operation: Operation, result: object, now: int) -> None:
         """Record that the operation took effect and returned ``result``, even if the client had given up."""
         self._return(operation, now)
         operation.outcome, operation.result = "ok", result
@@ -121,7 +121,7 @@ class History:
         self._return(operation, now)
         operation.outcome = "fail"
 
-    def unknown(self, operation: Operation) -> None:
+    def record_unknown(self, operation: Operation) -> None:
         """Record that the client gave up: the operation has no return time and may still take effect."""
         assert operation.returned_ns is None, f"{operation} has returned"
         operation.outcome = "unknown"
@@ -132,7 +132,7 @@ class History:
         assert now >= operation.called_ns, f"{operation} returns at {now} ns, before its call"
         operation.returned_ns = now
 
-    def groups(self) -> list[Group]:
+    def split_into_groups(self) -> list[Group]:
         """Split the history into groups of keys that can be checked separately, in order of first use."""
         joined = _Joined()
         for operation in self.operations:

@@ -76,7 +76,8 @@ class Invariant:
     is_incidental: ClassVar[bool] = False
     #: Fault kinds, one of which a check must draw for it to be evaluated; empty: none is needed.
     after_faults: ClassVar[tuple[str, ...]] = ()
-    #: What to change in a scenario in which it is never evaluated; empty: :meth:`advice` derives it from ``needs``.
+    #: What to change in a scenario in which it is never evaluated; empty: :meth:`suggest_remedy` derives it from
+    #: ``needs``.
     remedy: ClassVar[str] = ""
     #: Whether other invariants use its state: then it handles facts even if it is not enabled.
     is_built_on: ClassVar[bool] = False
@@ -99,7 +100,7 @@ class Invariant:
         #: Whether it may stop a run.
         self.is_evaluating = True
 
-    def subscriptions(self) -> Mapping[str, Handler]:
+    def build_subscriptions(self) -> Mapping[str, Handler]:
         """Return the handler for each kind of fact that this invariant subscribes to."""
         return {kind: getattr(self, name) for kind, name in self._handlers.items()}
 
@@ -107,14 +108,17 @@ class Invariant:
         """Whether ``keys`` contains this invariant's id or name."""
         return self.id in keys or self.name in keys
 
-    def advice(self) -> str:
+    def suggest_remedy(self) -> str:
         """Return a hint on how to change a scenario so that this invariant is evaluated."""
         if self.remedy:
             return self.remedy
-        of = f" of {' or '.join(self.needs)}" if self.needs else ""
+        needs_text = f" of {' or '.join(self.needs)}" if self.needs else ""
         if self.when == "liveness":
-            return f"work{of} must start after check.faults_until + check.converge: add a load that starts then"
-        return f"more work{of} must happen within the run: it checks the facts {', '.join(self.subscriptions())}"
+            return f"work{needs_text} must start after check.faults_until + check.converge: add a load that starts then"
+        return (
+            f"more work{needs_text} must happen within the run: it checks the facts "
+            f"{', '.join(self.build_subscriptions())}"
+        )
 
     def at_end(self, now_ns: int) -> None:
         """Do the checks that are possible only at the end of the run."""

@@ -115,16 +115,16 @@ def _find_dependencies(
         if (writer.outcome == "ok" or writer.name in was_read) and value not in orders.get(key, ()):
             unread.setdefault(key, []).append(writer.name)
 
-    def next_writers(key: str, length: int) -> list[str]:
+    def list_next_writers(key: str, length: int) -> list[str]:
         return [writers[key, orders[key][length]].name] if length < len(orders[key]) else unread.get(key, [])
 
     for key, order in orders.items():
         for length, value in enumerate(order, 1):
-            yield from ((writers[key, value].name, later, "ww", key) for later in next_writers(key, length))
+            yield from ((writers[key, value].name, later, "ww", key) for later in list_next_writers(key, length))
     for reader, key, values in reads:
         if values:
             yield writers[key, values[-1]].name, reader, "wr", key
-        yield from ((reader, later, "rw", key) for later in next_writers(key, len(values)))
+        yield from ((reader, later, "rw", key) for later in list_next_writers(key, len(values)))
 
 
 def _find_real_time_edges(history: Sequence[Transaction]) -> Iterator[_Edge]:

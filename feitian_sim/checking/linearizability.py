@@ -46,7 +46,7 @@ from typing import Literal, NamedTuple
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, Group, History, Operation
 from feitian_sim.checking.models import Deterministic, Model, Register, Rejection, State, Together
-from feitian_sim.checking.register_zones import first_failure, spans_of
+from feitian_sim.checking.register_zones import compute_spans, find_first_failure
 
 #: Default budget of a search, in steps of the model: some seconds of CPU time.
 BUDGET_STEPS = 2_000_000
@@ -91,11 +91,11 @@ def _check_by_zones(operations: Sequence[Operation], model: Register, budget_ste
 
     The search is used only to find the longest valid order.
     """
-    initial, _ = model.initial()
-    spans = spans_of(operations, initial)
+    initial, _ = model.create_initial_state()
+    spans = compute_spans(operations, initial)
     if spans is None:
         return None
-    failed = first_failure(spans, initial)
+    failed = find_first_failure(spans, initial)
     if failed is None:
         found = _evaluate([_make_entry(operation, model) for operation in operations], model, budget_steps)
         return replace(found, verdict="legal", failed=None)
@@ -120,7 +120,7 @@ def check_all(
     history: History, model_of_key: Callable[[str], Deterministic], budget_steps: int = BUDGET_STEPS
 ) -> list[Verdict]:
     """Check a history; return a verdict per key or key group, in first-use order. Each gets ``budget_steps``."""
-    return [_check_group(group, model_of_key, budget_steps) for group in history.groups()]
+    return [_check_group(group, model_of_key, budget_steps) for group in history.split_into_groups()]
 
 
 def _check_group(group: Group, model_of_key: Callable[[str], Deterministic], budget_steps: int) -> Verdict:
@@ -200,7 +200,9 @@ class _Search:
     def run(self) -> Verdict:
         """Search until all known operations are ordered, no choice is left, or the step budget runs out."""
         # A heap of the successors that are still to try: the lowest cost first, and among equals the latest.
-        pending: list[tuple[int, int, Iterator[_Node]]] = [(0, 0, iter([_Node(0, 0, 0, self.model.initial(), None)]))]
+        pending: list[tuple[int, int, Iterator[_Node]]] = [
+            (0, 0, iter([_Node(0, 0, 0, self.model.create_initial_state(), None)]))
+        ]
         serial = count(-1, -1)
         # The furthest point reached: the time and index of the first return not passed, and the length of the order.
         furthest, longest = (-inf, 0, 0), None

@@ -47,7 +47,7 @@ class Recoverable(KnowsMembers):
         return 2 * len(machines) > len(status.installed.split())
 
     def _can_recover(self, group: str, voters: Collection[int]) -> bool:
-        return all(self.is_quorum(group, self.members_for(group), voters, phase=phase) for phase in (1, 2))
+        return all(self.is_quorum(group, self.get_members(group), voters, phase=phase) for phase in (1, 2))
 
     @on("replog.members")
     def _on_group_bootstrapped(self, now_ns: int, fact: protocols.GroupBootstrapped) -> None:
@@ -69,12 +69,12 @@ class Recoverable(KnowsMembers):
 
     def at_end(self, now_ns: int) -> None:
         """Count a run in which liveness was not required. Run-wide by design: every system needs these groups."""
-        self.excuse("majority-lost", self.rejection_reason())
+        self.excuse("majority-lost", self.explain_rejection())
 
-    def rejection_reason(self) -> str:
+    def explain_rejection(self) -> str:
         """Return why some Paxos group cannot recover; empty if all can."""
         for group, blank in self._blank.items():
-            members = self.members_for(group)
+            members = self.get_members(group)
             # A member's own report that it has lost its disk counts only if a fault has hit its machine.
             intact = [member for member in members if blank.get(member) not in self._harmed]
             if not self._can_recover(group, intact):
@@ -149,7 +149,7 @@ class AnsweredAgain(BoundedLiveness):
 
     def _is_excused(self, requested: protocols.Invoked) -> bool:
         """Return whether no protocol could serve this operation."""
-        return bool(self._recoverable.rejection_reason())
+        return bool(self._recoverable.explain_rejection())
 
     def settled(self, now_ns: int) -> bool:
         """Whether an operation started after the faults were healed has succeeded, and none is still pending."""

@@ -38,15 +38,15 @@ class KnowsMembers(Invariant):
 
     @on("replog.members_changed")
     def _on_members_changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
-        self.memberships[fact.group].setdefault(fact.slot, members_in(fact))
+        self.memberships[fact.group].setdefault(fact.slot, parse_members(fact))
 
-    def members_for(self, group: str, slot: float = float("inf")) -> frozenset[int]:
+    def get_members(self, group: str, slot: float = float("inf")) -> frozenset[int]:
         """Return the members that vote on a log slot; by default, the latest members."""
         known = self.memberships[group]
         return known[max((since for since in known if since < slot), default=0)]
 
 
-def members_in(fact: protocols.MembersChanged) -> frozenset[int]:
+def parse_members(fact: protocols.MembersChanged) -> frozenset[int]:
     """Parse the set of member ids from a ``replog.members_changed`` fact."""
     return _parse_numbers(fact.members)
 

@@ -40,7 +40,7 @@ class Rejection(Enum):
 class Model(Protocol):
     """The interface of a sequential model. A model is stateless: the caller passes in the state."""
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """The state before the first operation."""
         ...
 
@@ -66,7 +66,7 @@ class Deterministic(ABC):
     reads: frozenset[str] = frozenset()
 
     @abstractmethod
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """The state before the first operation."""
 
     @abstractmethod
@@ -91,7 +91,7 @@ class Register(Deterministic):
     def __init__(self, value: Hashable = None) -> None:
         self._value = value
 
-    def initial(self) -> tuple[Hashable, int]:
+    def create_initial_state(self) -> tuple[Hashable, int]:
         """Return the initial value with version 0."""
         return self._value, 0
 
@@ -120,9 +120,9 @@ class Together(Deterministic):
         self._models = {key: model_of_key(key) for key in keys}
         self._places = {key: place for place, key in enumerate(self._models)}
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """The initial state of each key."""
-        return tuple(model.initial() for model in self._models.values())
+        return tuple(model.create_initial_state() for model in self._models.values())
 
     def apply(self, state: tuple[State, ...], op: str, argument: tuple[Part, ...]) -> tuple[object, State]:
         """Apply a multi-key operation key by key; on a rejection, return its error code and the original state."""

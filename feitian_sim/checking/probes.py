@@ -173,7 +173,7 @@ class _Orders:
         )
 
 
-def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
+def create_probes() -> list[tuple[str, str, Predicate]]:
     """Return (name, fact kind, predicate) for each coverage probe. The predicates keep state for one run."""
     duel, changes, keys = _Duel(), _Changes(), _Keys()
     leaders = _Seen(lambda fact: fact.group)
@@ -263,7 +263,7 @@ class Probes:
     def __init__(self, facts: FactBus, parts: Collection[str]) -> None:
         self._counts: dict[str, int] = {}
         of_kinds: dict[str, list[tuple[str, Predicate]]] = {}
-        for name, kind, predicate in probes_of_a_run():
+        for name, kind, predicate in create_probes():
             if _PART_OF.get(kind, _PART_OF.get(part := kind.partition(".")[0], part)) not in parts:
                 continue
             self._counts.setdefault(name, 0)

@@ -36,20 +36,20 @@ class Span(NamedTuple):
         return self.operation.op == "write"
 
 
-def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] | None:
+def compute_spans(operations: Iterable[Operation], initial: Hashable) -> list[Span] | None:
     """Return the call-to-return spans of a register's operations, or None if the zone algorithm does not apply.
 
     The algorithm requires that all operations are "get" or "write", and that written values are unique and differ from
     the initial value. It also does not apply if a client's return, its next call and another client's event all have the
     same timestamp.
     """
-    taking = [operation for operation in operations if operation.outcome != "fail"]
-    if any(operation.op not in ("get", "write") for operation in taking):
+    effective = [operation for operation in operations if operation.outcome != "fail"]
+    if any(operation.op not in ("get", "write") for operation in effective):
         return None
-    written = [operation.argument for operation in taking if operation.op == "write"]
+    written = [operation.argument for operation in effective if operation.op == "write"]
     if len({*written, initial}) <= len(written):
         return None
-    ranks = _rank_events(taking)
+    ranks = _rank_events(effective)
     if ranks is None:
         return None
     called, returned = ranks
@@ -60,7 +60,7 @@ def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] |
             returned.get(operation, _NEVER),
             operation.argument if operation.op == "write" else operation.result,
         )
-        for operation in taking
+        for operation in effective
         if operation.op == "write" or operation.outcome == "ok"
     ]
 
@@ -89,7 +89,7 @@ def _follow(event: _Event, other: _Event) -> bool:
     return ends and starts and event[2].client == other[2].client and event[2].number < other[2].number
 
 
-def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
+def find_first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
     """The operation after whose return the history is no longer linearizable; None if it always is."""
     if _is_linearizable(spans, initial, _NEVER):
         return None

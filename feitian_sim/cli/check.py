@@ -11,7 +11,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import format_count, print_json, print_table
-from feitian_sim.cli.progress import progress_listener, show_step
+from feitian_sim.cli.progress import open_progress_listener, show_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -55,7 +55,7 @@ _PLATFORM_ONLY = "of the platform, not of your servers; more seeds can still fin
 @click.option(
     "--double", type=click.IntRange(min=0), default=2, show_default=True, help="Seeds to repeat, to check determinism."
 )
-@options.output("Folder for the scenarios of failures.", "results/check")
+@options.create_output_option("Folder for the scenarios of failures.", "results/check")
 @click.option("--all", "everything", is_flag=True, help="Also print the last events before each shrunk failure.")
 @options.as_json
 @options.quiet
@@ -88,7 +88,7 @@ def check_command(
     from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
     from feitian_sim.experiments.check.seed_search import search_seeds
     from feitian_sim.experiments.check.trial import TrialGenerator
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
     from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
     from feitian_sim.scenario import load
@@ -97,19 +97,19 @@ def check_command(
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     files = files or (find_shipped_scenario(_DEFAULT).path,)
     with show_step("loading the scenarios", quiet):
-        generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _scenarios(files)]
+        generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _list_scenario_files(files)]
     for generator in generators:
         for warning in (*generator.loaded.warnings, *warn_of_unused_axes(generator.loaded.scenario, "check", {})):
             click.echo(f"warning: {warning}", err=True)
     folder = None if no_shrink else output
-    with interruptible(), show_step("preparing the check", quiet):
+    with raise_on_signals(), show_step("preparing the check", quiet):
         prepare(generators, folder)
     results: list[Checked] = []
     for generator in generators:
         if len(generators) > 1 and not as_json:
             click.echo(f"\n{generator.loaded.path}" if results else generator.loaded.path)
-        with interruptible():
-            with progress_listener(quiet, _describe, "checking the first seeds") as reported:
+        with raise_on_signals():
+            with open_progress_listener(quiet, _describe, "checking the first seeds") as reported:
                 try:
                     found = search_seeds(
                         generator,
@@ -134,7 +134,7 @@ def check_command(
     return ExitCode.FAILED if any(checked.failed for checked in results) else ExitCode.DONE
 
 
-def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
+def _list_scenario_files(paths: tuple[Path, ...]) -> list[Path]:
     """Expand folders to their scenario files. Raises click.BadParameter for a folder without scenarios."""
     files: list[Path] = []
     for path in paths:
@@ -153,9 +153,9 @@ def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
     for checked in results:
         coverage.join(checked.found.coverage)
     if as_json:
-        documents = [checked.document() for checked in results]
+        documents = [checked.dump() for checked in results]
         whole = documents[0] if len(documents) == 1 else {"schema_version": 1, "checks": documents}
-        print_json(whole | _coverage_document(coverage) if with_coverage else whole)
+        print_json(whole | _dump_coverage(coverage) if with_coverage else whole)
         return
     if with_coverage:
         _print_coverage(coverage)
@@ -169,31 +169,31 @@ def _print_coverage(coverage: Coverage) -> None:
     from feitian_sim.experiments.check.coverage import GROUPS
 
     for group in GROUPS:
-        items = [(group, name) for name in coverage.names(group)]
+        items = [(group, name) for name in coverage.list_names(group)]
         rows = [(item[1], f"{coverage.times[item]:,}", f"{coverage.seeds[item]:,}") for item in items]
         click.echo("")
         print_table((group, "times", "in seeds"), rows, right=(1, 2))
     click.echo("")
     for group in GROUPS:
-        count, never = len(coverage.names(group)), coverage.never(group)
+        count, never = len(coverage.list_names(group)), coverage.list_unexercised(group)
         click.echo(f"{group}: {count - len(never)} of {count} exercised{'; never: ' if never else ''}{', '.join(never)}")
 
 
-def _coverage_document(coverage: Coverage) -> dict[str, Any]:
+def _dump_coverage(coverage: Coverage) -> dict[str, Any]:
     from feitian_sim.experiments.check.coverage import GROUPS
 
     counts = {
         group: {
             name: {"times": coverage.times[group, name], "seeds": coverage.seeds[group, name]}
-            for name in coverage.names(group)
+            for name in coverage.list_names(group)
         }
         for group in GROUPS
     }
-    return {"coverage": counts, "never_exercised": {group: coverage.never(group) for group in GROUPS}}
+    return {"coverage": counts, "never_exercised": {group: coverage.list_unexercised(group) for group in GROUPS}}
 
 
 def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything: bool) -> None:
-    from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
+    from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, suggest_remedies
     from feitian_sim.experiments.check.timeouts import checks_recovery
     from feitian_sim.scenario.invariants import list_invariants
 
@@ -220,8 +220,8 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
         click.echo(f"not repeatable: {leak}")
     # A violation ends its run, so many invariants go unevaluated for that reason alone.
     is_cut_short = len(found.failed) * 2 > found.seeds
-    for name, (claim, remedy) in ({} if is_cut_short else remedies(generator, found)).items():
-        click.echo(f"{'always excused' if found.excuses_of(name) else 'never evaluated'}: {name}: {claim}")
+    for name, (claim, remedy) in ({} if is_cut_short else suggest_remedies(generator, found)).items():
+        click.echo(f"{'always excused' if found.list_excuses(name) else 'never evaluated'}: {name}: {claim}")
         click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
     for name, uses in sorted(found.excused.items()):
         click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {format_count(found.seeds, 'seed')}")
@@ -236,10 +236,10 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
         rows.append(("your assertions", "active", "in every seed; not counted among the checks"))
     speed = f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second of simulation"
     rows.append(("events", f"{found.events:,}", speed))
-    growth = _PLATFORM_ONLY if generator.targets.plugin_roles else _growth(found)
+    growth = _PLATFORM_ONLY if generator.targets.plugin_roles else _describe_growth(found)
     rows.append(("behaviours", f"{len(found.behaviours):,}", growth))
     if unevaluated := checked.unevaluated:
-        label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
+        label = "never evaluated" + (" or always excused" if any(map(found.list_excuses, unevaluated)) else "")
         rows.append((label, str(len(unevaluated)), f"fails a check of {format_count(ENOUGH_SEEDS, 'seed')} or more"))
     click.echo("")
     scope = "" if checks_recovery(generator.loaded.scenario, generator.check) else "safety only"
@@ -248,10 +248,10 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
         click.echo(f"warning: {warning}", err=True)
 
 
-def _growth(found: SearchResult) -> str:
+def _describe_growth(found: SearchResult) -> str:
     """Describe how the number of distinct behaviours grew with the seeds."""
     marks = sorted({1, found.seeds // 4, found.seeds // 2} - {0, found.seeds})
-    steps = ", ".join(f"{found.behaviours_after(seeds):,} after {seeds}" for seeds in marks)
+    steps = ", ".join(f"{found.count_behaviours_after(seeds):,} after {seeds}" for seeds in marks)
     return f"{steps} of the seeds" if steps else ""
 
 

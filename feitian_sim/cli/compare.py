@@ -82,10 +82,10 @@ def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: s
     from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
     from feitian_sim.experiments.compare.document import build_document
     from feitian_sim.experiments.results.reader import Results
-    from feitian_sim.experiments.results.summary import definitions_of
+    from feitian_sim.experiments.results.summary import index_definitions
     from feitian_sim.kernel.measures.diagnostic import Severity, sort_diagnostics
     from feitian_sim.report.commands.compare import describe_comparison
-    from feitian_sim.scenario.metrics import library
+    from feitian_sim.scenario.metrics import build_metric_table
 
     comparison = replace(
         compare_results(paths, baseline), selected=given["metrics"], objective=resolve_objective(objective)
@@ -95,7 +95,7 @@ def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: s
         for diagnostic in results.diagnostics:
             prefix = "" if diagnostic.severity is Severity.NOTE else f"with {label}: "
             diagnostics.append(replace(diagnostic, message=prefix + diagnostic.message))
-    document = build_document(comparison, definitions_of(tuple(library())), only_goals=not given["as_json"])
+    document = build_document(comparison, index_definitions(tuple(build_metric_table())), only_goals=not given["as_json"])
     if given["as_json"]:
         for diagnostic in sort_diagnostics(diagnostics):
             print_message(f"{diagnostic.severity}: {diagnostic}")

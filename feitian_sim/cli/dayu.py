@@ -14,7 +14,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_footer, print_json, print_table, quantity
+from feitian_sim.cli.output import format_quantity_lazily, print_footer, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, use_trust
@@ -44,7 +44,7 @@ def dayu_command(ctx: click.Context) -> None:
 
 
 _of_scenario = options.combine_options(options.overrides, options.data, options.as_json)
-_output = options.output("Folder for the rollout folder, <name>.rollout.")
+_output = options.create_output_option("Folder for the rollout folder, <name>.rollout.")
 _of_run = options.combine_options(options.quiet, options.no_figures)
 
 
@@ -86,24 +86,24 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...],
 
 def _print_plan(rollout: PlannedRollout) -> None:
     """Print a rollout plan with one row per role, omitting batches that only deliver packages."""
-    from feitian_sim.dayu.plan import PACKAGE, rack_of
+    from feitian_sim.dayu.plan import PACKAGE, parse_rack
 
     processes = [batch for batch in rollout.batches if not batch.role.endswith(PACKAGE)]
-    at, minimum = quantity(rollout.at_ns / 1e9, "s"), quantity(rollout.min_ns / 1e9, "s")
+    at, minimum = format_quantity_lazily(rollout.at_ns / 1e9, "s"), format_quantity_lazily(rollout.min_ns / 1e9, "s")
     versions = ", ".join(f"{module} {version}" for module, version in rollout.versions.items())
     name = f"command {rollout.order}" if rollout.order >= 0 else "deployment of the platform"
     click.echo(f"{name} at {at}: {versions}; {len(processes)} batches, {minimum} at least")
     rows = []
     for (role, version), found in groupby(processes, key=lambda batch: (batch.role, batch.version)):
         batches = list(found)
-        canary = [_batches([batch]) for batch in batches if batch.is_canary]
+        canary = [_format_batches([batch]) for batch in batches if batch.is_canary]
         rest = [batch for batch in batches if not batch.is_canary]
-        racks = {rack_of(name) for batch in batches for name in batch.machines}
-        rows.append((role, version, "".join(canary), _batches(rest), str(len(racks))))
+        racks = {parse_rack(name) for batch in batches for name in batch.machines}
+        rows.append((role, version, "".join(canary), _format_batches(rest), str(len(racks))))
     print_table(("role", "version", "canary", "then", "racks"), rows)
 
 
-def _batches(batches: Sequence[Batch]) -> str:
+def _format_batches(batches: Sequence[Batch]) -> str:
     """Summarize batches as text, such as ``6 x up to 4 machines, 30 s each``."""
     if not batches:
         return ""
@@ -111,7 +111,7 @@ def _batches(batches: Sequence[Batch]) -> str:
     times = f"{len(batches)} x " if len(batches) > 1 else ""
     up_to = "up to " if any(batch.count < maximum for batch in batches) else ""
     soak_ns = batches[0].soak_ns
-    lasts = f", {quantity(soak_ns / 1e9, 's')}{' each' if times else ''}" if soak_ns else ""
+    lasts = f", {format_quantity_lazily(soak_ns / 1e9, 's')}{' each' if times else ''}" if soak_ns else ""
     return f"{times}{up_to}{maximum} machine{'s' if maximum > 1 else ''}{lasts}"
 
 
@@ -176,7 +176,7 @@ def status_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...
     source = Source(file, overrides, data, output)
     found = load_rollout(source)
     if as_json:
-        print_json(_document(found))
+        print_json(_dump_rollout_result(found))
     else:
         _print_rollout(found, source)
 
@@ -223,31 +223,31 @@ def serve_command(
     rollout folder, as those of `feitian dayu apply --step` are: the two can be mixed.
     """
     from feitian_sim.cli.explore import open_in_browser
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.experiments.rollouts.rollout import Source, resume_or_start
     from feitian_sim.report.console import server
 
-    source, render, token = Source(file, overrides, data, output), None if no_figures else _draw, server.new_token()
+    source, render, token = Source(file, overrides, data, output), None if no_figures else _draw, server.generate_token()
     # The port first: the run to the first gate may take long.
     with server.listen_on_loopback(port) as opened:
         found = _simulate_with_progress(quiet, partial(resume_or_start, source, render))
-        running = server.server_on(opened, server.application(source, render, token))
+        running = server.create_wsgi_server(opened, server.create_application(source, render, token))
         address = f"http://{server.HOST}:{running.port}/"
         if as_json:
-            print_json(_document(found) | {"address": address, "token": token})
+            print_json(_dump_rollout_result(found) | {"address": address, "token": token})
         else:
             click.echo(f"Page     {address}\nToken    {token}\nFolder   {found.folder}")
             click.echo("Ctrl-C ends the server; the answers are kept.")
         if not no_open:
             open_in_browser(address)
-        with interruptible():
+        with raise_on_signals():
             running.serve_forever()
 
 
 def _simulate_with_progress(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResult:
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
 
-    with interruptible(), show_progress(quiet) as listener:
+    with raise_on_signals(), show_progress(quiet) as listener:
         return work(listener)
 
 
@@ -259,7 +259,7 @@ def _print_answer(found: RolloutResult, source: Source, as_json: bool) -> ExitCo
     if found.unused:
         click.echo(f"warning: the last {found.unused} answers were not needed: no other gate was open", err=True)
     if as_json:
-        print_json((done.as_json() if done is not None else {}) | _document(found))
+        print_json((done.as_json() if done is not None else {}) | _dump_rollout_result(found))
     else:
         _print_rollout(found, source)
         if done is not None:
@@ -277,7 +277,7 @@ def _print_run(directory: Path) -> None:
     print_footer(report, directory)
 
 
-def _document(found: RolloutResult) -> dict[str, Any]:
+def _dump_rollout_result(found: RolloutResult) -> dict[str, Any]:
     """JSON document of a rollout folder."""
     return found.kept.model_dump(mode="json", exclude={"scenario"}) | {
         "scenario": found.kept.scenario["name"],
@@ -290,8 +290,8 @@ def _print_rollout(found: RolloutResult, source: Source) -> None:
     kept = found.kept
     rows: list[tuple[str, ...]] = []
     for rollout in kept.rollouts:
-        click.echo(_outcome(rollout))
-        rows += _history_rows(rollout)
+        click.echo(_describe_outcome(rollout))
+        rows += _tabulate_history(rollout)
     if rows:
         print_table(_ROW, rows)
     if kept.answers:
@@ -299,10 +299,10 @@ def _print_rollout(found: RolloutResult, source: Source) -> None:
     if kept.gate is not None:
         _print_gate(kept.gate)
     if kept.gate is not None or kept.is_paused:
-        click.echo(f"Next     {_again(source)} --answer go  (or {', '.join(ANSWERS[1:])})")
+        click.echo(f"Next     {_format_resume_command(source)} --answer go  (or {', '.join(ANSWERS[1:])})")
 
 
-def _again(source: Source) -> str:
+def _format_resume_command(source: Source) -> str:
     """Return the shell command that resumes a rollout."""
     if source.file.is_dir():
         return "feitian dayu apply FILE"
@@ -311,17 +311,17 @@ def _again(source: Source) -> str:
     return shlex.join(["feitian", "dayu", "apply", str(source.file), *given])
 
 
-def _outcome(rollout: RolloutHistory) -> str:
-    how = rollout.outcome
+def _describe_outcome(rollout: RolloutHistory) -> str:
+    outcome = rollout.outcome
     if rollout.ended_s is not None:
-        how += f" after {quantity(rollout.ended_s - rollout.started_s, 's')}"
+        outcome += f" after {format_quantity_lazily(rollout.ended_s - rollout.started_s, 's')}"
     elif rollout.paused_s is not None:
-        how += f" since {quantity(rollout.paused_s, 's')}"
+        outcome += f" since {format_quantity_lazily(rollout.paused_s, 's')}"
     reason = f": {rollout.reason}" if rollout.reason else ""
-    return f"{rollout.what}, started at {quantity(rollout.started_s, 's')}: {how}{reason}"
+    return f"{rollout.what}, started at {format_quantity_lazily(rollout.started_s, 's')}: {outcome}{reason}"
 
 
-def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
+def _tabulate_history(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
     """Yield a rollout's table rows, merging consecutive batches with the same role and outcome.
 
     Successful package deliveries are omitted.
@@ -341,8 +341,8 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
             version,
             str(len(batches)),
             machines[0] if len(machines) == batches[0].installed == 1 else format_upgraded_count(batches),
-            quantity(batches[0].ordered_s, "s"),
-            "-" if last is None else quantity(last, "s"),
+            format_quantity_lazily(batches[0].ordered_s, "s"),
+            "-" if last is None else format_quantity_lazily(last, "s"),
             f"{verdict}: {found}" if found else verdict,
         )
 
@@ -350,7 +350,7 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
 def _print_gate(gate: OpenGate) -> None:
     batch = gate.batch
     machines = ", ".join(batch.machines)
-    click.echo(f"Gate     {quantity(gate.at_s, 's')}: {batch.role} {batch.version} runs on {machines}")
+    click.echo(f"Gate     {format_quantity_lazily(gate.at_s, 's')}: {batch.role} {batch.version} runs on {machines}")
     click.echo(f"Found    {gate.found or 'no alarm, and every process serves'}")
     if gate.offline:
         click.echo(f"Offline  {', '.join(gate.offline)}")

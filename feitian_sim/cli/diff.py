@@ -9,7 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import one_for_json, print_json
+from feitian_sim.cli.output import check_single_json_folder, print_json
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="A B")
 @options.as_json
 @options.quiet
-@options.trust()
+@options.create_trust_option()
 def diff_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> ExitCode:
     """Find the first event, and the first canonical fact, that differ between the results folders A and B.
 
@@ -29,12 +29,12 @@ def diff_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> E
     present code, which must be the code of both. The exit code is 0 when they are equal, 1 when not. Of more than two
     folders, such as `before/NAME-* after/NAME-*`, those with the same name are compared.
     """
-    pairs = _pairs(directories)
-    one_for_json(pairs, as_json)
+    pairs = _pair_directories(directories)
+    check_single_json_folder(pairs, as_json)
     return max(_print_difference(first, second, as_json, quiet) for first, second in pairs)
 
 
-def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
+def _pair_directories(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
     if len(directories) == 2:
         return [(directories[0], directories[1])]
     named: dict[str, list[Path]] = {}
@@ -49,12 +49,12 @@ def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
 
 def _print_difference(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
     from feitian_sim.experiments.replay.diff import diff
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
 
-    with interruptible(), show_progress(quiet) as listener:
+    with raise_on_signals(), show_progress(quiet) as listener:
         found = diff(first, second, listener)
     if as_json:
-        print_json(found.document())
+        print_json(found.dump())
     else:
         _print(found)
     return ExitCode.DONE if found.equal else ExitCode.FAILED

@@ -27,9 +27,9 @@ def doctor_command(output: Path, compiles: bool, data: tuple[Path, ...], as_json
         _compile_loops()
         return ExitCode.DONE
     from feitian_sim.experiments.doctor import examine
-    from feitian_sim.scenario.load import data_dirs
+    from feitian_sim.scenario.load import list_data_dirs
 
-    checks = examine(output, data_dirs(data))
+    checks = examine(output, list_data_dirs(data))
     healthy = all(check.ok or not check.required for check in checks)
     if as_json:
         print_json({"schema_version": 1, "ok": healthy, "checks": [asdict(check) for check in checks]})
@@ -46,10 +46,10 @@ def doctor_command(output: Path, compiles: bool, data: tuple[Path, ...], as_json
 
 def _compile_loops() -> None:
     from feitian_sim.experiments.precompile.precompile import compile_loops, is_precompiled
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.kernel.jit.compiled import find_cache_folder
 
     if not is_precompiled():
-        with interruptible():
+        with raise_on_signals():
             compile_loops(lambda step: click.echo(f"compiling loops, {step}", err=True))
     click.echo(f"All loops are compiled, in {find_cache_folder()}")

@@ -39,11 +39,11 @@ def _report_errors(work: Callable[[], object], debug: bool) -> ExitCode:
         error.show()
         return ExitCode.REJECTED
     except BrokenPipeError:
-        return _pipe_closed()
+        return _on_pipe_closed()
     except SystemExit as error:
         # Click ends the process itself when it writes to a closed pipe.
         if isinstance(error.__context__, BrokenPipeError):
-            return _pipe_closed()
+            return _on_pipe_closed()
         raise
     except KeyboardInterrupt as error:
         return _report_interruption(error)
@@ -88,14 +88,14 @@ def _report_bug(error: Exception) -> None:
     ours = [frame for frame in frames if "feitian_sim" in frame.filename]
     where = ours[-1] if ours else frames[-1]
     place = where.filename[where.filename.rfind("feitian_sim") :] if ours else where.filename
-    from feitian_sim.cli.version import plain_version
+    from feitian_sim.cli.version import format_version
 
     notes = "".join(f"  note     {note}\n" for note in getattr(error, "__notes__", ()))
     click.echo(
         "feitian: internal error: this is a bug in feitian. Please report it with these lines:\n"
         f"  error    {type(error).__name__}: {error}\n"
         f"  at       {place}:{where.lineno} in {where.name}\n"
-        f"  version  {plain_version()}, Python {platform.python_version()}, {platform.platform()}\n"
+        f"  version  {format_version()}, Python {platform.python_version()}, {platform.platform()}\n"
         f"  command  {shlex.join(['feitian', *sys.argv[1:]])}\n"
         f"{notes}"
         "Run the command again with --debug for the whole traceback.",
@@ -110,7 +110,7 @@ def _report_interruption(error: KeyboardInterrupt) -> ExitCode:
     return ExitCode.TERMINATED if terminated else ExitCode.INTERRUPTED
 
 
-def _pipe_closed() -> ExitCode:
+def _on_pipe_closed() -> ExitCode:
     # The pipe was opened as a file (`-o /dev/stdout | head`).
     discard_output(sys.stdout)
     return ExitCode.DONE

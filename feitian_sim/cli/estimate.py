@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from feitian_sim.cli import options
-from feitian_sim.cli.output import format_count, print_json, print_table, quantity
+from feitian_sim.cli.output import format_count, format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_step
 
 
@@ -28,7 +28,7 @@ def estimate_command(
     """
     from feitian_sim.experiments.estimate.estimate import estimate
     from feitian_sim.experiments.studies.axis_checks import check_overlaps
-    from feitian_sim.experiments.studies.study import axes_of, points_of
+    from feitian_sim.experiments.studies.study import expand_axes, resolve_axes
     from feitian_sim.scenario import load
 
     with show_step("simulating a pilot run"):
@@ -37,20 +37,20 @@ def estimate_command(
     if as_json:
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return
-    axes = axes_of(loaded, {}) if loaded.scenario.has_axes else {}
+    axes = resolve_axes(loaded, {}) if loaded.scenario.has_axes else {}
     check_overlaps(loaded.scenario, axes)
-    points = len(points_of(axes))
-    all_points = f"{format_count(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
+    points = len(expand_axes(axes))
+    all_points = f"{format_count(points * found.runs, 'run')}, {format_quantity_lazily(points * found.cpu_seconds, 's')}"
     print_table(
         ("what", "rough estimate"),
         [
-            ("machines", quantity(found.machines)),
-            ("chunks", quantity(found.chunks)),
-            ("repairs in a run", quantity(found.repairs)),
-            ("runs", quantity(found.runs)),
-            ("CPU time", quantity(found.cpu_seconds, "s")),
+            ("machines", format_quantity_lazily(found.machines)),
+            ("chunks", format_quantity_lazily(found.chunks)),
+            ("repairs in a run", format_quantity_lazily(found.repairs)),
+            ("runs", format_quantity_lazily(found.runs)),
+            ("CPU time", format_quantity_lazily(found.cpu_seconds, "s")),
             *([("with all points of its sweep", all_points)] if points > 1 else []),
-            ("memory", quantity(found.memory_bytes, "bytes")),
+            ("memory", format_quantity_lazily(found.memory_bytes, "bytes")),
             ("pilot run", f"{100 * found.pilot_ratio:.3g}% of the simulated time"),
         ],
     )

@@ -19,8 +19,12 @@ def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]
 
     def decorate(command: Callable[..., Any]) -> Callable[..., Any]:
         for option in (
-            click.option("--to", "to_s", callback=_seconds, metavar="TIME", help=f"Only {what} up to this time: 20m."),
-            click.option("--from", "from_s", callback=_seconds, metavar="TIME", help=f"Only {what} from this time on."),
+            click.option(
+                "--to", "to_s", callback=_parse_time_bound, metavar="TIME", help=f"Only {what} up to this time: 20m."
+            ),
+            click.option(
+                "--from", "from_s", callback=_parse_time_bound, metavar="TIME", help=f"Only {what} from this time on."
+            ),
             click.option(
                 "--run",
                 type=click.IntRange(0),
@@ -35,7 +39,7 @@ def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]
     return decorate
 
 
-def _seconds(context: click.Context, option: click.Parameter, text: str | None) -> float:
+def _parse_time_bound(context: click.Context, option: click.Parameter, text: str | None) -> float:
     if (seconds := parse_seconds(context, option, text)) is not None:
         return seconds
     return inf if option.name == "to_s" else 0.0

@@ -71,7 +71,7 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
     help="Only processes on this machine or in this rack. Can be repeated.",
 )
 @options.quiet
-@options.trust()
+@options.create_trust_option()
 def sequence_command(
     directory: Path,
     run: int,
@@ -87,11 +87,11 @@ def sequence_command(
     message that never arrived. Notes show faults and new leaders. Results store no messages, so the run is repeated.
     """
     from feitian_sim.cli.progress import show_progress
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.report.formats.sequence import Selection, draw_sequence
 
     selection = Selection(from_s=from_s, to_s=to_s, roles=roles, machines=machines)
-    with interruptible(), show_progress(quiet) as listener:
+    with raise_on_signals(), show_progress(quiet) as listener:
         diagram = draw_sequence(directory, run, selection, listener)
     click.echo(diagram.text)
     for omission in diagram.omissions:
@@ -106,7 +106,7 @@ def sequence_command(
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: trace.pftrace in DIR.")
 @options.as_json
 @options.quiet
-@options.trust()
+@options.create_trust_option()
 def perfetto_command(
     directory: Path, run: int, from_s: float, to_s: float, maximum: int, output: Path | None, as_json: bool, quiet: bool
 ) -> None:
@@ -119,14 +119,14 @@ def perfetto_command(
     from feitian_sim.cli.progress import show_progress, show_step
     from feitian_sim.experiments.replay.call_recording import CallRecording
     from feitian_sim.experiments.replay.repetition import repeat_run
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.report.data.stored_run import StoredRun
     from feitian_sim.report.formats.perfetto import check_installed, write_trace
 
     check_installed()
     stored, recording = StoredRun(directory, run), CallRecording(from_s, to_s, maximum)
     stored.check_span(from_s, to_s)
-    with interruptible():
+    with raise_on_signals():
         if maximum:
             with show_progress(quiet) as listener:
                 repeat_run(stored.results, stored.finished_run, recording.subscribe, listener)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from feitian_sim.cli.progress import progress_listener, show_step
+from feitian_sim.cli.progress import open_progress_listener, show_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
@@ -29,7 +29,7 @@ def import_command() -> None:
     """
 
 
-def _output_options(command: Callable[..., None]) -> Callable[..., None]:
+def _add_output_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options ``output`` and ``force``."""
     command = click.option("--force", is_flag=True, help="Overwrite existing files.")(command)
     return click.option(
@@ -43,10 +43,10 @@ def _output_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _parse_redundancy(_context: click.Context, _option: click.Parameter, name: str | None) -> Redundancy | None:
-    from feitian_sim.pangu.redundancy import redundancy_from
+    from feitian_sim.pangu.redundancy import parse_redundancy
 
     try:
-        return None if name is None else redundancy_from(name)
+        return None if name is None else parse_redundancy(name)
     except ValueError as error:
         # Only a scenario can name a code of the user's own.
         raise click.BadParameter(str(error).partition(", or {kind")[0]) from None
@@ -72,7 +72,7 @@ _redundancy_option = click.option(
     help="What holds at most one replica or piece in a dump without pools: osd, host, or another type of bucket in the "
     "tree, such as rack; default: host.",
 )
-@_output_options
+@_add_output_options
 def ceph_command(
     files: tuple[Path, ...],
     pool: str | None,
@@ -117,7 +117,7 @@ def ceph_command(
     help="What holds at most one replica or piece: host, rack or zone; default: as in HDFS, replicas on at least two "
     "racks, and the pieces of a code on as many racks as possible.",
 )
-@_output_options
+@_add_output_options
 def hdfs_command(
     files: tuple[Path, ...],
     disks: int | None,
@@ -137,7 +137,7 @@ def hdfs_command(
 @import_command.command("kubernetes")
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
 @click.option("--all-nodes", is_flag=True, help="Keep unschedulable and control plane nodes.")
-@_output_options
+@_add_output_options
 def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, force: bool) -> None:
     """Import `kubectl get nodes -o json`: zones, cores, memory and GPUs."""
     from feitian_sim.experiments.importers.kubernetes import import_kubernetes
@@ -173,7 +173,7 @@ def _write(
     elif imported.present is not None:
         from feitian_sim.report.commands.today import format_today
 
-        with progress_listener(
+        with open_progress_listener(
             False, lambda step: (0.0, f"assessing the cluster: {step}"), "assessing the cluster"
         ) as notify:
             assert notify is not None
@@ -187,7 +187,7 @@ def _write(
 @import_command.command("fio", short_help="Fit a disk model to results of fio.")
 @click.argument("files", nargs=-1, required=True, type=_FILE)
 @click.option("--preset", metavar="NAME", help="The disk model that supplies what the results do not determine.")
-@_output_options
+@_add_output_options
 def fio_command(files: tuple[Path, ...], preset: str | None, output: Path, force: bool) -> None:
     """Fit a disk model to FILES, the results of `fio --output-format=json` on one disk.
 

@@ -67,17 +67,18 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
         raise click.UsageError("give --template or --example, not both")
     from feitian_sim.experiments.results.confinement import make_folder, write_file
     from feitian_sim.experiments.results.store import wrap_os_errors
-    from feitian_sim.experiments.shipped_scenarios import SCHEMA, find_shipped_scenario, folder
-    from feitian_sim.kernel.settings.datasets import where_to_get
+    from feitian_sim.experiments.shipped_scenarios import SCHEMA, find_shipped_scenario
+    from feitian_sim.kernel.settings.datasets import describe_data_source
+    from feitian_sim.kernel.settings.shipped_files import locate_folder
 
     template = template or "quickstart"
-    source = _template(template) if example is None else find_shipped_scenario(example)
-    target = _target(place, f"{template}.yaml" if example is None else source.path.name)
+    source = _resolve_template(template) if example is None else find_shipped_scenario(example)
+    target = _choose_target_file(place, f"{template}.yaml" if example is None else source.path.name)
     files = source.list_copies(target.name)
     with wrap_os_errors(target.parent):
         new = {name: content for name, content in files.items() if _is_new(target.with_name(name), content, target)}
         if not _exists(target.with_name(SCHEMA)):
-            new[SCHEMA] = (folder() / SCHEMA).read_bytes()
+            new[SCHEMA] = (locate_folder() / SCHEMA).read_bytes()
         make_folder(target.parent)
         for name, content in new.items():
             click.echo(str(write_file(target.parent, name, content)))
@@ -85,13 +86,15 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
         click.echo(
             f"This scenario needs published data that is not shipped: {', '.join(outside)}. "
             "Name the folder that has it with --data DIR or the environment variable FEITIAN_DATA. "
-            + " ".join(dict.fromkeys(map(where_to_get, outside))),
+            + " ".join(dict.fromkeys(map(describe_data_source, outside))),
             err=True,
         )
-    click.echo(f"Next: feitian {_command(source, files[target.name].decode())} {shlex.quote(str(target))}", err=True)
+    click.echo(
+        f"Next: feitian {_choose_subcommand(source, files[target.name].decode())} {shlex.quote(str(target))}", err=True
+    )
 
 
-def _template(name: str) -> ShippedScenario:
+def _resolve_template(name: str) -> ShippedScenario:
     from feitian_sim.experiments.shipped_scenarios import ShippedScenario, find_shipped_scenario
 
     return (
@@ -99,7 +102,7 @@ def _template(name: str) -> ShippedScenario:
     )
 
 
-def _target(place: Path, default_name: str) -> Path:
+def _choose_target_file(place: Path, default_name: str) -> Path:
     if place.suffix in (".yaml", ".yml") and not place.is_dir():
         return place
     if place.exists() and not place.is_dir():
@@ -125,7 +128,7 @@ def _is_new(path: Path, content: bytes, scenario: Path) -> bool:
     )
 
 
-def _command(source: ShippedScenario, text: str) -> str:
+def _choose_subcommand(source: ShippedScenario, text: str) -> str:
     """The subcommand that the scenario is written for."""
     if command := {"check": "check", "validation": "validate"}.get(source.id.partition("/")[0]):
         return command

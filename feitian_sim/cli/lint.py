@@ -21,7 +21,7 @@ _TRUST_HELP = "Execute the Python code that the scenario names, to check its cla
 @click.command("lint", short_help="Check scenario files without running them.")
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
 @options.combine_options(options.overrides, options.data, options.as_json)
-@options.trust(_TRUST_HELP)
+@options.create_trust_option(_TRUST_HELP)
 def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tuple[Path, ...], as_json: bool) -> ExitCode:
     """Show every mistake in each FILE, as file:line:column: message.
 
@@ -30,13 +30,13 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
     from feitian_sim.kernel.number_format import pluralize
     from feitian_sim.runtime.lint import ScenarioProblems
     from feitian_sim.scenario import load
-    from feitian_sim.scenario.lint.batched_limits import memory_problems
+    from feitian_sim.scenario.lint.batched_limits import list_memory_problems
 
     problems: list[tuple[str, Problem]] = []
     for file in files:
         try:
             loaded = load(file, overrides, data=data)
-            problems += [("error", problem) for problem in memory_problems(loaded.scenario, str(file))]
+            problems += [("error", problem) for problem in list_memory_problems(loaded.scenario, str(file))]
             problems += [("warning", problem) for problem in loaded.warnings]
             problems += [("note", problem) for problem in loaded.unchecked]
         except ScenarioProblems as error:
@@ -44,7 +44,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
             problems += [("note", problem) for problem in error.unchecked]
     wrong = sum(level == "error" for level, _ in problems)
     if as_json:
-        print_json({"schema_version": 1, "ok": not wrong, "problems": [_row(*found) for found in problems]})
+        print_json({"schema_version": 1, "ok": not wrong, "problems": [_dump_problem(*found) for found in problems]})
     else:
         for level, problem in problems:
             text = str(problem)
@@ -55,7 +55,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
     return ExitCode.REJECTED if wrong else ExitCode.DONE
 
 
-def _row(level: str, problem: Problem) -> dict[str, object]:
+def _dump_problem(level: str, problem: Problem) -> dict[str, object]:
     place = problem.position
     return {
         "level": level,
@@ -75,7 +75,7 @@ def _row(level: str, problem: Problem) -> dict[str, object]:
 @options.data
 @click.option("--hash", "only_hash", is_flag=True, help="Print only the hash in the name of the results folder.")
 @options.as_json
-@options.trust(_TRUST_HELP)
+@options.create_trust_option(_TRUST_HELP)
 def show_command(
     file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], data: tuple[Path, ...], only_hash: bool,
     as_json: bool,
@@ -96,4 +96,4 @@ def show_command(
 
         print_json({"schema_version": 1, "config_hash": loaded.config_hash, "scenario": dump_data(loaded.scenario)})
     else:
-        click.echo(loaded.resolved_yaml(), nl=False)
+        click.echo(loaded.format_resolved_yaml(), nl=False)

@@ -121,7 +121,7 @@ class Commands(click.Group):
     is_flag=True,
     is_eager=True,
     expose_value=False,
-    callback=lambda *given: _version(*given),
+    callback=lambda *given: _print_version(*given),
     help="Print the version and exit.",
 )
 @click.option("--debug", is_flag=True, help="Show tracebacks.")
@@ -140,11 +140,11 @@ def feitian(ctx: click.Context, debug: bool) -> None:
     ctx.with_resource(enable_announcements())
 
 
-def _version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
+def _print_version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
     if wanted and not ctx.resilient_parsing:
-        from feitian_sim.cli.version import plain_version
+        from feitian_sim.cli.version import format_version
 
-        click.echo(plain_version())
+        click.echo(format_version())
         ctx.exit()
 
 

@@ -27,13 +27,13 @@ def combine_options(*options: Decorator) -> Decorator:
     return decorate
 
 
-def output(text: str = "Folder for the results folder.", default: str = "results") -> Decorator:
+def create_output_option(text: str = "Folder for the results folder.", default: str = "results") -> Decorator:
     """Return the option ``-o``."""
     folder = click.Path(path_type=Path)
     return click.option("-o", "--output", type=folder, default=Path(default), show_default=True, metavar="DIR", help=text)
 
 
-def trust(text: str = _REPLAY_HELP) -> Decorator:
+def create_trust_option(text: str = _REPLAY_HELP) -> Decorator:
     """Return the option ``--trust``, with this help text. It sets ``Trust.ALL`` until the command ends."""
     return click.option("--trust", is_flag=True, expose_value=False, callback=_grant, help=text)
 
@@ -101,4 +101,4 @@ execution = combine_options(
     no_figures, as_json, quiet,
 )  # fmt: skip
 #: What every command that starts a study takes.
-study = combine_options(overrides, seed, output(), data, execution)
+study = combine_options(overrides, seed, create_output_option(), data, execution)

@@ -63,7 +63,7 @@ def shorten_path(path: Path) -> str:
         return str(path)
 
 
-def one_for_json(directories: Sequence[object], as_json: bool) -> None:
+def check_single_json_folder(directories: Sequence[object], as_json: bool) -> None:
     """Raise a usage error if --json, which prints one document, is combined with several folders.
 
     This can happen when a shell pattern matches more folders than expected.
@@ -96,7 +96,7 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]], right: Se
         click.echo(line.rstrip())
 
 
-def quantity(value: float | None, unit: str = "") -> str:
+def format_quantity_lazily(value: float | None, unit: str = "") -> str:
     """Call :func:`~feitian_sim.kernel.number_format.format_quantity`, importing it lazily.
 
     The lazy import keeps ``--help`` from loading numpy.

@@ -69,7 +69,7 @@ def _get_start_s() -> float:
 
 
 @contextmanager
-def progress_listener(
+def open_progress_listener(
     quiet: bool, describe: Callable[[_P], tuple[float, str]], first_step: str, every_s: float = _LINE_EVERY_S
 ) -> Iterator[Callable[[_P], None] | None]:
     """Yield a listener that shows progress while the block runs, or None with ``quiet``.
@@ -101,4 +101,4 @@ def show_progress(
 ) -> AbstractContextManager[Listener | None]:
     """Show the simulated time of a run, or the finished runs of a study."""
     describe = attrgetter("done_ratio", "label")
-    return progress_listener(quiet, describe, first_step, _LINE_EVERY_S if every_s is None else every_s)
+    return open_progress_listener(quiet, describe, first_step, _LINE_EVERY_S if every_s is None else every_s)

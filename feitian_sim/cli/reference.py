@@ -40,18 +40,18 @@ def list_command(kind: str, as_json: bool) -> None:
     Roles are the processes that faults can target, and gauges are the metrics for alarm rules. `feitian explain NAME`
     explains each entry, and `feitian init --example NAME` copies a scenario.
     """
-    rows = _rows(kind)
+    rows = _list_rows(kind)
     if as_json:
-        print_json({"schema_version": 1, kind: [dict(zip(_columns(kind), row, strict=True)) for row in rows]})
+        print_json({"schema_version": 1, kind: [dict(zip(_choose_columns(kind), row, strict=True)) for row in rows]})
         return
-    print_table(_columns(kind), rows)
+    print_table(_choose_columns(kind), rows)
     if kind == "components":
         click.echo(
             "\nReplace one with `components: {NAME: file.py:Class}`. Unlike policies, they may change in any release."
         )
 
 
-def _columns(kind: str) -> tuple[str, ...]:
+def _choose_columns(kind: str) -> tuple[str, ...]:
     if kind == "presets":
         return ("name", "key", "meaning")
     if kind == "invariants":
@@ -59,11 +59,11 @@ def _columns(kind: str) -> tuple[str, ...]:
     return ("name", "unit", "meaning") if kind in ("metrics", "gauges") else ("name", "meaning")
 
 
-def _rows(kind: str) -> list[tuple[str, ...]]:
+def _list_rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "scenarios":
         from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
 
-        return [(found.id, _summary(found)) for found in list_shipped_scenarios()]
+        return [(found.id, _summarize_scenario(found)) for found in list_shipped_scenarios()]
     if kind == "presets":
         from feitian_sim.scenario.reference.preset_list import list_presets
 
@@ -74,9 +74,9 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         return list(ROLES.items())
     if kind == "metrics":
         from feitian_sim.scenario.design_rows import DESIGN_ROWS
-        from feitian_sim.scenario.metrics import library
+        from feitian_sim.scenario.metrics import build_metric_table
 
-        of_runs = [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
+        of_runs = [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in build_metric_table()]
         return [*of_runs, *((row.name, row.unit, row.definition) for row in DESIGN_ROWS.values())]
     if kind == "gauges":
         from feitian_sim.scenario.subsystems import GAUGES
@@ -90,14 +90,14 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "components":
         return _list_components()
     if kind == "policies":
-        return _policies()
+        return _list_policies()
     from feitian_sim.scenario.reference.explain import explain
 
     found = explain("faults" if kind == "faults" else "load").inside
     return sorted((name, meaning.replace("``", "")) for name, meaning in found)
 
 
-def _summary(scenario: ShippedScenario) -> str:
+def _summarize_scenario(scenario: ShippedScenario) -> str:
     sources = dict.fromkeys(name.partition("/")[0] for name in scenario.outside_data)
     return scenario.question + (f" (Needs data that is not shipped: {', '.join(sources)}.)" if sources else "")
 
@@ -109,25 +109,28 @@ def _list_components() -> list[tuple[str, ...]]:
     return [
         (
             name,
-            f"{_first_line(kind.base.__doc__)}. Extend {kind.class_path}; override {', '.join(kind.base.overridable)}.",
+            f"{_extract_first_sentence(kind.base.__doc__)}. Extend {kind.class_path}; override "
+            f"{', '.join(kind.base.overridable)}.",
         )
         for name, kind in list_components(SUBSYSTEMS).items()
     ]
 
 
-def _policies() -> list[tuple[str, ...]]:
+def _list_policies() -> list[tuple[str, ...]]:
     from feitian_sim.scenario.reference.glossary import CHOICES
 
     # Placement policies are the most requested; the others are prefixed with their kind.
-    called = {key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES}
+    prefixes = {
+        key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES
+    }
     return [
-        (called[key] + name, _first_line(policy.__doc__))
+        (prefixes[key] + name, _extract_first_sentence(policy.__doc__))
         for key, table in CHOICES.items()
         for name, policy in table.items()
     ]
 
 
-def _first_line(text: str | None) -> str:
+def _extract_first_sentence(text: str | None) -> str:
     return " ".join((text or "").split()).split(". ")[0].rstrip(".")
 
 
@@ -177,10 +180,10 @@ def explain_command(key: str, as_json: bool) -> None:
 
 def _search(query: str) -> list[Entry]:
     from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
-    from feitian_sim.scenario.reference.search import Entry, entries, search
+    from feitian_sim.scenario.reference.search import Entry, list_entries, search
 
     examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in list_shipped_scenarios())
-    return search(query, [*entries(), *examples])
+    return search(query, [*list_entries(), *examples])
 
 
 def _print_matches(matches: list[Entry]) -> None:
@@ -197,7 +200,7 @@ def _find_explanations(key: str) -> tuple[Explanation, ...]:
     from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario.reference.explain import Explanation
-    from feitian_sim.scenario.reference.glossary import meanings
+    from feitian_sim.scenario.reference.glossary import list_meanings
 
     if key.startswith("durability."):
         from feitian_sim.experiments.losses.figures import METRICS
@@ -207,18 +210,18 @@ def _find_explanations(key: str) -> tuple[Explanation, ...]:
                 return (Explanation(key, "a figure of `feitian durability`", figure.unit, "", "", figure.definition),)
     try:
         # `feitian list policies` shows some policies with their kind: "fairness: drf".
-        return meanings(key.rpartition(": ")[2])
+        return list_meanings(key.rpartition(": ")[2])
     except ScenarioError:
         for scenario in list_shipped_scenarios():
             if key == scenario.id:
                 kind = f"a scenario; to copy it: feitian init --example {key}"
-                return (Explanation(key, kind, "", "", "", _summary(scenario)),)
+                return (Explanation(key, kind, "", "", "", _summarize_scenario(scenario)),)
         raise
 
 
 @click.command("schema", short_help="Print the JSON Schema of scenario files, for editors.")
 def schema_command() -> None:
     """Print the JSON Schema: `feitian schema > feitian.schema.json`."""
-    from feitian_sim.scenario.reference.schema import scenario_schema
+    from feitian_sim.scenario.reference.schema import build_scenario_schema
 
-    print_json(scenario_schema())
+    print_json(build_scenario_schema())

@@ -86,17 +86,17 @@ def report_command(
 
 
 def _check_has_time_axes(directory: Path) -> None:
-    from feitian_sim.experiments.kinds import kind_of
+    from feitian_sim.experiments.kinds import read_study_kind
     from feitian_sim.experiments.results.store import locate
 
-    if kind_of(locate(directory)).name not in _KINDS_OVER_TIME:
+    if read_study_kind(locate(directory)).name not in _KINDS_OVER_TIME:
         raise click.UsageError(f"{directory} has no figure over simulated time: leave out --from, --to and --bin")
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:
     from feitian_sim.cli.output import shorten_path
     from feitian_sim.experiments.results.store import locate, wrap_os_errors
-    from feitian_sim.report.figures.study.catalogue import no_figure_reason
+    from feitian_sim.report.figures.study.catalogue import explain_missing_figure
 
     folder = locate(directory)
     with wrap_os_errors(folder), show_step(f"drawing the figures of {shorten_path(folder)}"):
@@ -104,5 +104,5 @@ def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: t
     for path in paths:
         if path.suffix.removeprefix(".") in listed_formats:
             click.echo(shorten_path(path))
-    if reason := no_figure_reason(folder) if paths else "no fact has data for a figure":
+    if reason := explain_missing_figure(folder) if paths else "no fact has data for a figure":
         print_message(f"{shorten_path(folder)}: no figures: {reason}")

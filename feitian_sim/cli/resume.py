@@ -10,13 +10,13 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import format_count, one_for_json, print_json, print_table, quantity
+from feitian_sim.cli.output import check_single_json_folder, format_count, format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.study import execute
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
 @click.command("resume", cls=ResultsCommand, short_help="Continue a study that was stopped.")
-@options.combine_options(options.directories, options.execution, options.trust())
+@options.combine_options(options.directories, options.execution, options.create_trust_option())
 def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     """Run what is missing, damaged or has failed in DIR; finished runs are kept. Repeating the command does the same.
 
@@ -25,18 +25,18 @@ def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     ones are skipped.
     """
     from feitian_sim.cli.output import shorten_path
-    from feitian_sim.experiments.kinds import kind_of, resume
-    from feitian_sim.experiments.studies.status import list_stopped_studies, locate_study, status_of
+    from feitian_sim.experiments.kinds import read_study_kind, resume
+    from feitian_sim.experiments.studies.status import list_stopped_studies, locate_study, read_status
 
-    left = [folder for folder in directories if len(directories) == 1 or status_of(folder).state != "finished"]
-    one_for_json(left, given["as_json"])
+    left = [folder for folder in directories if len(directories) == 1 or read_status(folder).state != "finished"]
+    check_single_json_folder(left, given["as_json"])
     if not left:
         click.echo(f"all {len(directories)} are finished")
         for root in dict.fromkeys(directory.absolute().parent for directory in directories):
             for name in list_stopped_studies(root):
                 click.echo(f"another one was stopped: feitian resume {shorten_path(root / name)}")
         return ExitCode.DONE
-    return max(execute(kind_of(locate_study(folder)).name, partial(resume, folder), given) for folder in left)
+    return max(execute(read_study_kind(locate_study(folder)).name, partial(resume, folder), given) for folder in left)
 
 
 @click.command("status", cls=ResultsCommand, short_help="Show the progress of a study.")
@@ -44,17 +44,17 @@ def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
 @options.as_json
 def status_command(directories: tuple[Path, ...], as_json: bool) -> None:
     """Show for each DIR how many runs are finished, whether a process is running, and what is left to do."""
-    one_for_json(directories, as_json)
+    check_single_json_folder(directories, as_json)
     for directory in directories:
         _print_status(directory, as_json)
 
 
 def _print_status(directory: Path, as_json: bool) -> None:
-    from feitian_sim.experiments.studies.status import status_of
+    from feitian_sim.experiments.studies.status import read_status
 
-    found = status_of(directory)
+    found = read_status(directory)
     if as_json:
-        print_json(found.document())
+        print_json(found.dump())
         return
     print_table(
         ("what", "value"),
@@ -66,8 +66,8 @@ def _print_status(directory: Path, as_json: bool) -> None:
                 f"{found.finished} of {format_count(found.runs, 'run')} at {format_count(found.points, 'point')}",
             ),
             ("failed", str(found.failed)),
-            ("CPU time so far", quantity(found.cpu_seconds, "s")),
-            ("expected for the other runs", quantity(found.left_cpu_seconds, "s")),
+            ("CPU time so far", format_quantity_lazily(found.cpu_seconds, "s")),
+            ("expected for the other runs", format_quantity_lazily(found.left_cpu_seconds, "s")),
             ("folder", str(found.directory)),
         ],
     )

@@ -16,7 +16,7 @@ from itertools import cycle
 from time import monotonic
 from typing import TextIO, cast
 
-from feitian_sim.cli.untrusted_input import printable
+from feitian_sim.cli.untrusted_input import escape_control_characters
 
 #: The time between two frames, and before the first: a short command shows none.
 _FRAME_S = 0.2
@@ -84,7 +84,7 @@ class _StatusLine:
 
     def _draw(self, frame: str) -> None:
         minutes, seconds = divmod(int(monotonic() - self._started_s), 60)
-        step = " ".join(printable(self._describe()).split())
+        step = " ".join(escape_control_characters(self._describe()).split())
         # A line that wraps could not be erased.
         text = f"{frame} {minutes}:{seconds:02} {step}"[: self._count_columns() - 1]
         with self._lock:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import is_piped, print_footer, print_json, print_report, print_table, quantity
+from feitian_sim.cli.output import format_quantity_lazily, is_piped, print_footer, print_json, print_report, print_table
 from feitian_sim.cli.progress import show_progress, show_step
 from feitian_sim.cli.untrusted_input import print_message
 
@@ -67,8 +67,8 @@ def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
 
 def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dict[str, Any]) -> ExitCode:
     """Call ``work`` with the execution that the options describe, print its result, and return the exit code."""
-    from feitian_sim.api.execution import execution_of
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.api.execution import build_execution
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.report.build import build_report
 
     as_json = given["as_json"]
@@ -96,8 +96,8 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
         if not given["no_figures"] and (as_json or not is_piped()):
             progress.enter_context(show_step("drawing the figures and the page", given["quiet"]))
 
-    with interruptible(), progress:
-        execution = execution_of(
+    with raise_on_signals(), progress:
+        execution = build_execution(
             given.get("output", Path()), given["jobs"], given["engine"], given["scheduler"], not given["no_figures"],
             listener=progress.enter_context(show_progress(given["quiet"], _LINE_EVERY_S.get(kind))),
             fail_fast=given.get("fail_fast", False), fresh=given["fresh"], on_start=warn, on_result=show,
@@ -130,6 +130,9 @@ def _print_dry_run(params: StudyKind, study: Study, jobs: int | None, as_json: b
             {"schema_version": 1, "points": count, "runs": runs, "cpu_seconds": cpu_s, "memory_bytes": memory_bytes}
         )
     else:
-        costs = [("CPU time for each process", quantity(cpu_s, "s")), ("memory at once", quantity(memory_bytes, "bytes"))]
+        costs = [
+            ("CPU time for each process", format_quantity_lazily(cpu_s, "s")),
+            ("memory at once", format_quantity_lazily(memory_bytes, "bytes")),
+        ]
         print_table(("what", "rough estimate"), [("points", str(count)), ("runs", str(runs)), *costs])
     return ExitCode.DONE

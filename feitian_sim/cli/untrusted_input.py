@@ -21,14 +21,14 @@ _STYLE = re.compile(r"(\x1b\[(?:0|1|2|3[123])(?:;(?:1|2|3[123]))*m)")
 _SIMULATING = ("feitian_sim.experiments.runs.single_run", "feitian_sim.scenario.platform.wiring")
 
 
-def printable(text: str) -> str:
+def escape_control_characters(text: str) -> str:
     """The text with control characters written as escapes, in a form that is also valid in a JSON string."""
     return _CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
 
 def print_message(text: str) -> None:
     """Print a message on stderr with control characters escaped, since it may quote an untrusted file."""
-    click.echo(printable(text), err=True)
+    click.echo(escape_control_characters(text), err=True)
 
 
 def discard_output(stream: TextIO) -> None:
@@ -38,7 +38,7 @@ def discard_output(stream: TextIO) -> None:
 
 
 class PrintableStream(io.TextIOBase):
-    """A text stream that passes everything through :func:`printable`, except the styles of a report on a terminal.
+    """A text stream that applies :func:`escape_control_characters`, except to the styles of a report on a terminal.
 
     Once the reader has closed the pipe (``feitian run ... | head``), the output is discarded and the work continues.
     """
@@ -53,7 +53,7 @@ class PrintableStream(io.TextIOBase):
         """Write the text, and return its length."""
         # Splitting puts the styles at the odd positions.
         parts = _STYLE.split(text) if self._stream.isatty() else [text]
-        parts[::2] = map(printable, parts[::2])
+        parts[::2] = map(escape_control_characters, parts[::2])
         try:
             self._stream.write("".join(parts))
         except BrokenPipeError:

@@ -11,7 +11,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.output import format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import print_message
 
@@ -44,16 +44,16 @@ def validate_command(
     grown by more than the tolerance. A validation whose published trace is missing is skipped, with the reason; the exit
     code is then 2 if it was requested by name, or if no other one ran.
     """
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
     from feitian_sim.experiments.runs.progress import ACTIVITY
-    from feitian_sim.experiments.shipped_scenarios import validations
+    from feitian_sim.experiments.shipped_scenarios import list_validation_files
     from feitian_sim.experiments.validation.agreement import count_agreement
     from feitian_sim.experiments.validation.validate import count_verdicts, validate_all
 
     rows: list[Validated] = []
-    paths = validations(names)
+    paths = list_validation_files(names)
     with (
-        interruptible(),
+        raise_on_signals(),
         show_progress(quiet, first_step="loading the scenarios") as listener,
         closing(validate_all(paths, quick=quick, data=data, jobs=jobs, listener=listener)) as results,
     ):
@@ -70,7 +70,7 @@ def validate_command(
         (row.published, row.simulated) for row in rows if row.class_ == "prediction" and row.left_out is None
     )
     if as_json:
-        print_json({"rows": [row.document() for row in rows], "counts": counts, "agreement": asdict(agreement)})
+        print_json({"rows": [row.dump() for row in rows], "counts": counts, "agreement": asdict(agreement)})
     else:
         _print(rows, counts)
         if agreement.predictions:
@@ -103,9 +103,9 @@ def _print(all_rows: list[Validated], counts: dict[str, dict[str, int]]) -> None
                 row.verdict,
                 row.name,
                 row.quantity,
-                quantity(row.published, row.unit),
-                quantity(row.simulated, row.unit),
-                _tolerance(row),
+                format_quantity_lazily(row.published, row.unit),
+                format_quantity_lazily(row.simulated, row.unit),
+                _format_tolerance(row),
                 *[row.method or "simulation"] * has_methods,
                 row.class_ or "",
                 row.source,
@@ -118,7 +118,7 @@ def _print(all_rows: list[Validated], counts: dict[str, dict[str, int]]) -> None
         click.echo(f"left out: {name}: {reason}")
     for row in rows:
         if row.known_gap is not None and row.left_out is None:
-            click.echo(f"{_gap_status(row)}: {row.name}, {row.quantity}: {row.known_gap}")
+            click.echo(f"{_describe_gap_status(row)}: {row.name}, {row.quantity}: {row.known_gap}")
     for row in all_rows:
         if row.not_expressed is not None:
             click.echo(f"not expressed: {row.name}, {row.quantity} ({row.published:g}): {row.not_expressed}")
@@ -138,16 +138,16 @@ def _print(all_rows: list[Validated], counts: dict[str, dict[str, int]]) -> None
     click.echo(f"{len(rows)} {noun}, {failed} not as expected{known}{missing}" if rows else "nothing to validate")
 
 
-def _tolerance(row: Validated) -> str:
+def _format_tolerance(row: Validated) -> str:
     if row.bound is not None:
         return f"{row.bound} bound"
-    return "-" if row.tolerance is None else f"± {quantity(row.tolerance, row.unit)}"
+    return "-" if row.tolerance is None else f"± {format_quantity_lazily(row.tolerance, row.unit)}"
 
 
-def _gap_status(row: Validated) -> str:
+def _describe_gap_status(row: Validated) -> str:
     if row.ok:
         return "no longer a gap: remove known_gap"
-    accepted = f"accepted at {quantity(row.accepted, row.unit)}"
+    accepted = f"accepted at {format_quantity_lazily(row.accepted, row.unit)}"
     if row.simulated is None:
         return f"known gap has no simulated value ({accepted})"
     return f"known gap ({accepted})" if row.as_expected else f"known gap has widened ({accepted})"

@@ -8,7 +8,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import one_for_json, print_json, print_table
+from feitian_sim.cli.output import check_single_json_folder, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
@@ -17,7 +17,7 @@ from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 @options.directories
 @options.as_json
 @options.quiet
-@options.trust()
+@options.create_trust_option()
 def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> ExitCode:
     """Repeat the study of each results folder DIR, and compare digests, facts and summaries; exit code 1 if they differ.
 
@@ -26,15 +26,15 @@ def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) ->
     If the scenario in DIR names Python code, or files outside DIR and the data folders, these are listed and nothing is
     run without --trust.
     """
-    one_for_json(directories, as_json)
+    check_single_json_folder(directories, as_json)
     return max(_verify_and_print(directory, as_json, quiet) for directory in directories)
 
 
 def _verify_and_print(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
     from feitian_sim.experiments.replay.verify import verify
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
 
-    with interruptible(), show_progress(quiet) as listener:
+    with raise_on_signals(), show_progress(quiet) as listener:
         verification = verify(directory, listener)
     if as_json:
         rows = [

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 
-def plain_version() -> str:
+def format_version() -> str:
     """Return the package name and version, such as ``feitian-sim 0.1.0``."""
     from importlib import metadata
 

@@ -9,7 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.output import format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 @click.option("--all", "unfolded", is_flag=True, help="Print every step.")
 @options.as_json
 @options.quiet
-@options.trust()
+@options.create_trust_option()
 def why_command(
     directory: Path, request: str | None, job: str | None, chunk: str | None, fact: str | None, run: int,
     unfolded: bool, as_json: bool, quiet: bool,
@@ -39,7 +39,7 @@ def why_command(
     DIR/runs/base/run=0000/facts/KIND.parquet, counted from 0: in Python the index of feitian_sim.load(DIR).table(KIND).
     """
     from feitian_sim.experiments.replay.why import why
-    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.signals import raise_on_signals
 
     given = [
         (what, name) for what, name in (("request", request), ("job", job), ("chunk", chunk), ("fact", fact)) if name
@@ -48,10 +48,10 @@ def why_command(
         return _print_examples(directory, run, as_json)
     if len(given) > 1:
         raise click.UsageError(f"name one thing, not {' and '.join(f'--{what}' for what, _ in given)}")
-    with interruptible(), show_progress(quiet) as listener:
+    with raise_on_signals(), show_progress(quiet) as listener:
         found = why(directory, *given[0], run, listener)  # type: ignore[arg-type]
     if as_json:
-        print_json(found.document(unfolded=unfolded))
+        print_json(found.dump(unfolded=unfolded))
     else:
         _print(found, unfolded)
     return ExitCode.DONE
@@ -59,9 +59,13 @@ def why_command(
 
 def _print(found: Why, unfolded: bool) -> None:
     click.echo(f"{found.title}\n")
-    lines = found.lines(unfolded=unfolded)
+    lines = found.format_lines(unfolded=unfolded)
     rows = [
-        (f"{line.time_s:,.6f}" if unfolded else f"{line.time_s:,.3f}", quantity(line.took_s, "s"), "; ".join(line.texts))
+        (
+            f"{line.time_s:,.6f}" if unfolded else f"{line.time_s:,.3f}",
+            format_quantity_lazily(line.took_s, "s"),
+            "; ".join(line.texts),
+        )
         for line in lines
     ]
     print_table(("at s", "took", "what, newest first"), rows, right=(0, 1))
@@ -69,9 +73,9 @@ def _print(found: Why, unfolded: bool) -> None:
 
 
 def _print_examples(directory: Path, run: int, as_json: bool) -> ExitCode:
-    from feitian_sim.experiments.replay.why import examples
+    from feitian_sim.experiments.replay.why import list_examples
 
-    found = examples(directory, run)
+    found = list_examples(directory, run)
     if as_json:
         print_json({"schema_version": 1, "examples": [{"option": option, "what": what} for option, what in found]})
     else:

@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.settings.merge import OneValue
@@ -29,11 +29,11 @@ class PackageConfig(ReleaseConfig):
         examples=[{"nuwa": "1.1"}],
     )
     convert: Annotated[Duration, Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="CPU time to convert its data while a process is stopped, in time units; default 0s.",
     )
     healthy_within: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("2m"),
+        default=mark_as_text("2m"),
         gt=0,
         description="A process that does not serve this long after its start counts as failed, in time units; "
         "default 2m. Source: own assumption, more than a recovery takes.",
@@ -58,7 +58,7 @@ class StrategyConfig(StrictModel):
         "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
     canary_duration: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
         "time units; default 5m. Source: own assumption.",
     )
@@ -70,7 +70,7 @@ class StrategyConfig(StrictModel):
         "Kubernetes' maxUnavailable, since machines hold data.",
     )
     soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         description="How long a batch runs before its gate, in time units; default 30s. Source: two periods of Shennong.",
     )
     max_unavailable: dict[str, Annotated[int, Field(ge=1)]] = Field(
@@ -142,13 +142,13 @@ class DayuConfig(StrictModel):
         description="Whether the machines start without software, so that Dayu deploys the platform; default false.",
     )
     node_timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         gt=0,
         description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "
         "time units; default 1m. Source: own assumption, more than a restart of a process takes.",
     )
     retry: Annotated[Duration, Times(0.5, 2), Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Pause before retrying a machine or a service that did not answer, in time units; default 5s.",
     )
@@ -162,14 +162,14 @@ class DayuConfig(StrictModel):
     )
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The replicated log of the database.")
 
-    def packages(self, modules: Iterable[str]) -> tuple[PackageConfig, ...]:
+    def list_packages(self, modules: Iterable[str]) -> tuple[PackageConfig, ...]:
         """Return the initial release of each of ``modules``, followed by all other configured releases."""
         given = {(release.module, release.version): release for release in self.releases}
         first = {(module, self.version): PackageConfig(module=module, version=self.version) for module in modules}
         return tuple((first | given).values())
 
     @model_validator(mode="after")
-    def _each_release_once(self) -> DayuConfig:
+    def _check_unique_releases(self) -> DayuConfig:
         seen = set()
         for place, release in enumerate(self.releases):
             if (release.module, release.version) in seen:

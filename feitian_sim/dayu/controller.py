@@ -31,8 +31,8 @@ from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateEvaluated, GateW
 from feitian_sim.dayu.gates import BatchHealth, Gate, Soak, select_alarms
 from feitian_sim.dayu.messages import Action, GetProcessState, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.moves import MachineMoves, Operators
-from feitian_sim.dayu.plan import PACKAGE, Role, max_concurrent
-from feitian_sim.dayu.ports import node_at
+from feitian_sim.dayu.plan import PACKAGE, Role, compute_max_concurrent
+from feitian_sim.dayu.ports import format_node_address
 from feitian_sim.dayu.rollback import decide_gate
 from feitian_sim.kernel import HOUR, SECOND, noop
 from feitian_sim.kernel.measures.phrases import format_list
@@ -88,7 +88,7 @@ class Controller:
         self._joining: dict[str, Callable[[], object]] = {}
         self._operators = operators
         self._moves = MachineMoves(database, operators, log.propose, self._provision, self._remove)
-        self._budget = DisruptionBudget(self._max_concurrent)
+        self._budget = DisruptionBudget(self._compute_max_concurrent)
         # Under ``max_unavailable``, by role: the machines that await its poll, and those that may restart.
         self._polling: dict[str, list[str]] = {}
         self._admitted: dict[str, dict[str, None]] = {}
@@ -162,12 +162,12 @@ class Controller:
         batch, place, database = rollout.batch, rollout.place, self._database
         if batch.count == len(batch.machines):
             lost = tuple([name for name in batch.machines if batch.is_canary and not database.is_in_service(name)])
-            if lost and (spares := database.spare_canaries(len(lost))):
+            if lost and (spares := database.choose_spare_canaries(len(lost))):
                 self._log.propose(ReplaceCanary(rollout.number, place, lost, spares), self._on_canary_replaced)
             else:
                 self._order(rollout, batch.machines)
             return
-        role = self._database.role(batch.role)
+        role = self._database.get_role(batch.role)
 
         def on_state(states: dict[str, ProcessState]) -> None:
             if self._is_at(rollout, place):
@@ -206,7 +206,9 @@ class Controller:
     def _query_one(
         self, machine: str, role: str, then: Callable[[ProcessState], object], failed: Callable[[CallError], object]
     ) -> None:
-        self._process.endpoint.call(node_at(machine), GetProcessState(self._log.epoch, role), _REQUEST_NS, then, failed)
+        self._process.endpoint.call(
+            format_node_address(machine), GetProcessState(self._log.epoch, role), _REQUEST_NS, then, failed
+        )
 
     def _order(self, rollout: Rollout, machines: tuple[str, ...]) -> None:
         if not machines:
@@ -231,7 +233,9 @@ class Controller:
 
     def _remove(self, machine: str, role: str, done: Callable[[], object]) -> None:
         """Remove a role's process from a machine that no longer has that role."""
-        call = partial(self._process.endpoint.call, node_at(machine), Install(self._log.epoch, role, ""), _REQUEST_NS)
+        call = partial(
+            self._process.endpoint.call, format_node_address(machine), Install(self._log.epoch, role, ""), _REQUEST_NS
+        )
         send_until_answered(self._process.owner, call, self._config.retry, lambda _: done())
 
     def _reconcile(self, machine: str) -> None:
@@ -266,7 +270,7 @@ class Controller:
                 self._log.propose(RecordOffline(machine, since_ns), lambda _: self.check())
             # Backoff: the longer a machine has been offline, the less often it is retried.
             pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.node_timeout)
-            self._process.later(pause_ns, self._install_next, machine, since_ns)
+            self._process.call_later(pause_ns, self._install_next, machine, since_ns)
 
         def on_state(_: ProcessState) -> None:
             if self._stops_nothing(machine, role):
@@ -289,7 +293,7 @@ class Controller:
             self._polling[role].append(machine)
         else:
             self._polling[role] = [machine]
-            self._query_all(self._database.role(role), partial(self._admit_restarts, role))
+            self._query_all(self._database.get_role(role), partial(self._admit_restarts, role))
 
     def _admit_restarts(self, role: str, states: dict[str, ProcessState]) -> None:
         """Admit as many restarts as ``max_unavailable`` leaves beside the processes that are down; defer the others."""
@@ -329,7 +333,7 @@ class Controller:
         """Install a role on a machine that holds a disruption budget slot, unless that would break a quorum."""
         if self._is_over:
             return
-        role = self._database.role(name)
+        role = self._database.get_role(name)
         if not role.is_group or self._config.strategy.allow_outage or self._is_initial_deployment:
             self._install(machine, name)
             return
@@ -372,7 +376,7 @@ class Controller:
 
         def on_error(_: CallError) -> None:
             if has_slot:
-                self._process.later(self._config.retry, self._resume_install, machine, role, self._sim.now)
+                self._process.call_later(self._config.retry, self._resume_install, machine, role, self._sim.now)
             else:
                 advance(self._config.retry)
 
@@ -380,12 +384,12 @@ class Controller:
             if has_slot:
                 self._release_slot(machine, role, pause_ns)
             else:
-                self._process.later(pause_ns, self._install_next, machine, self._sim.now)
+                self._process.call_later(pause_ns, self._install_next, machine, self._sim.now)
 
         def install() -> None:
             if not self._is_over:
                 order = Install(self._log.epoch, role, version)
-                self._process.endpoint.call(node_at(machine), order, _INSTALL_NS, on_install_ended, on_error)
+                self._process.endpoint.call(format_node_address(machine), order, _INSTALL_NS, on_install_ended, on_error)
 
         if has_slot:
             self._operators.vacate(machine, role, install)
@@ -406,7 +410,7 @@ class Controller:
 
         def on_error(_: CallError) -> None:
             if self._sim.now - since_ns < self._config.node_timeout:
-                self._process.later(self._config.retry, self._resume_install, machine, role, since_ns)
+                self._process.call_later(self._config.retry, self._resume_install, machine, role, since_ns)
             elif machine in self._database.away:
                 give_up()
             else:
@@ -421,7 +425,7 @@ class Controller:
         """Release the machine's disruption budget slot; after a pause, upgrade its next outdated role."""
         self._admitted.get(role, {}).pop(machine, None)
         self._budget.end(role, machine)
-        self._process.later(pause_ns, self._install_next, machine, self._sim.now)
+        self._process.call_later(pause_ns, self._install_next, machine, self._sim.now)
 
     @property
     def _is_initial_deployment(self) -> bool:
@@ -429,8 +433,12 @@ class Controller:
         rollout = self._database.rollout
         return rollout is not None and rollout.what == "deploy"
 
-    def _max_concurrent(self, role: str) -> int | None:
-        return None if self._is_initial_deployment else max_concurrent(self._database.role(role), self._config.strategy)
+    def _compute_max_concurrent(self, role: str) -> int | None:
+        return (
+            None
+            if self._is_initial_deployment
+            else compute_max_concurrent(self._database.get_role(role), self._config.strategy)
+        )
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
@@ -450,7 +458,7 @@ class Controller:
             self._on_batch_lost(rollout, place)
         else:
             soak = Soak(self._list_soaking_machines(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
-            self._process.later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
+            self._process.call_later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
 
     def _list_soaking_machines(self, rollout: Rollout) -> tuple[str, ...]:
         """The machines of the batch that are in service and have installed its version."""
@@ -482,7 +490,7 @@ class Controller:
             if alarms := select_alarms(reply.alarms, role, self._database.list_upgraded(), rollout.started_ns):
                 self._decide(rollout, place, format_list(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
             elif machines:
-                self._query_all(replace(self._database.role(role), machines=machines), partial(on_states, reply))
+                self._query_all(replace(self._database.get_role(role), machines=machines), partial(on_states, reply))
             else:
                 on_states(reply, {})
 
@@ -504,14 +512,14 @@ class Controller:
                 reported = evidence.reason
                 self._sim.emit(GateBlocked(rollout.number, place, reported))
             pause_ns = self._config.retry if ready_ns is None else ready_ns - now_ns
-            self._process.later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
+            self._process.call_later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
 
     def _on_batch_lost(self, rollout: Rollout, place: int) -> None:
         """Handle a batch whose machines are all unavailable: replace the canaries, or skip a non-canary gate."""
         database, role = self._database, rollout.batch.role
-        if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
+        if rollout.verified_role == role or all(machine in database.out for machine in database.get_role(role).machines):
             self._pass_gate(rollout, place, requested=False)
-        elif spares := database.spare_canaries(len(rollout.ordered)):
+        elif spares := database.choose_spare_canaries(len(rollout.ordered)):
             self._log.propose(ReplaceCanary(rollout.number, place, rollout.ordered, spares), lambda _: self.check())
         else:
             self._decide(rollout, place, f"no machine of {role} is in service to test the version")

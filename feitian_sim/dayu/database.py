@@ -252,11 +252,11 @@ class Database:
         has_it = machine not in self._bare or role.partition(".")[0] in BASE
         return self.initial if has_it else ""
 
-    def role(self, name: str) -> Role:
+    def get_role(self, name: str) -> Role:
         """A role by its name."""
         return next(role for role in self.roles if role.name == name)
 
-    def version(self, module: str) -> str:
+    def get_version(self, module: str) -> str:
         """Return a module's version as of the last completed rollout."""
         return self.versions.get(module, self.initial)
 
@@ -294,7 +294,7 @@ class Database:
         """Whether a machine answers and carries its normal load, so that it can test a version."""
         return machine not in self.away and machine not in self.out and machine not in self.moving
 
-    def spare_canaries(self, count: int) -> tuple[str, ...]:
+    def choose_spare_canaries(self, count: int) -> tuple[str, ...]:
         """Return up to ``count`` in-service machines from later batches that can replace a canary."""
         rollout = self.rollout
         assert rollout is not None, "there is a rollout"
@@ -322,7 +322,7 @@ class Database:
 
     def is_settled(self, module: str) -> bool:
         """Whether a module has the same desired version on all machines; a stopped rollout can leave a mix."""
-        settled = self.version(module)
+        settled = self.get_version(module)
         return all(version == settled for (_, role), version in self._wanted.items() if role.startswith(f"{module}."))
 
     # Commands
@@ -395,7 +395,7 @@ class Database:
         other_roles = rest[len(later) :]
         if not later:
             return "the role has no other machines"
-        if self.role(canary.role).is_group:
+        if self.get_role(canary.role).is_group:
             batches = [canary, replace(later[0], soak_ns=canary.soak_ns, is_canary=canary.is_canary), *later[1:]]
         else:
             kept = [
@@ -434,11 +434,11 @@ class Database:
             for role in self.roles if command.move == "add" else ():
                 if machine in role.machines:
                     # A rollout may have changed its desired version while it was absent.
-                    self._want(machine, role.name, self.get_desired(machine, role.name) or self.version(role.module))
+                    self._want(machine, role.name, self.get_desired(machine, role.name) or self.get_version(role.module))
         return ""
 
     def _place(self, command: PlaceRole) -> str:
-        role = self.role(command.role)
+        role = self.get_role(command.role)
         if command.leaving not in role.machines:
             return "it has left"
         machines = tuple([command.joining if machine == command.leaving else machine for machine in role.machines])
@@ -448,7 +448,7 @@ class Database:
         self._clear_outdated(command.leaving, role.name)
         # The role was not installed there before.
         self._installed[command.joining, role.name] = ""
-        self._want(command.joining, role.name, self.version(role.module))
+        self._want(command.joining, role.name, self.get_version(role.module))
         return ""
 
     def _note_installed(self, command: RecordInstalled) -> str:
@@ -519,13 +519,13 @@ class Database:
     def _plan_rollback(self, rollout: Rollout) -> tuple[Batch, ...]:
         """The rollback batches: they restore the previous versions on all touched machines, in reverse order."""
         return tuple(
-            Batch(batch.role, self.version(batch.role.partition(".")[0]), machines, len(machines), 0)
+            Batch(batch.role, self.get_version(batch.role.partition(".")[0]), machines, len(machines), 0)
             for batch, machines in reversed(rollout.list_restarts())
         )
 
     # Snapshots
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         """A copy of the state, and its size in bytes."""
         held = vars(self).copy()
         for name, value in held.items():

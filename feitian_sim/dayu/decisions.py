@@ -9,7 +9,7 @@ import numpy as np
 
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.dayu.stalls import find_open_wait
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, describe_log_catch_ups, iterate_facts
@@ -18,7 +18,7 @@ from feitian_sim.runtime.decisions import Action, describe_log_catch_ups, iterat
 def describe_decisions(tables: Tables) -> Iterator[Action | str]:
     """Yield the sentences about waits, then those about each rollout, then about the database's log."""
     yield from _describe_waits(tables)
-    for rollout in tables.column("dayu.rollout_started", "rollout").tolist():
+    for rollout in tables.read_column("dayu.rollout_started", "rollout").tolist():
         for ended in iterate_facts(tables, "dayu.rollout_ended", rollout=rollout, outcome=("rolled-back", "stopped")):
             verb = "stops" if ended.outcome == "stopped" else "has rolled back"
             reasons = format_list(ended.reason.split(", "))
@@ -31,9 +31,9 @@ def _describe_waits(tables: Tables) -> Iterator[Action]:
     wait = find_open_wait(tables)
     if wait is not None:
         yield Action(f"waits to restart {wait.role}: {wait.reason}", wait.since_s, None)
-    for role in dict.fromkeys(tables.column("dayu.restart_deferred", "role").tolist()):
+    for role in dict.fromkeys(tables.read_column("dayu.restart_deferred", "role").tolist()):
         if wait is None or role != wait.role:
-            deferred = rows(tables.columns("dayu.restart_deferred"), role=role)
+            deferred = select_rows(tables.columns("dayu.restart_deferred"), role=role)
             times_s = deferred["time_s"].tolist()
             yield Action(f"defers restarts of {role}: {deferred['reason'][0]}", times_s[0], times_s[-1])
 
@@ -69,5 +69,5 @@ def _find_skipped(tables: Tables, rollout: int) -> dict[str, float]:
 
 def _find_latest_s(tables: Tables, kind: str, until_s: float, **values: object) -> float:
     """Return the time of the last matching fact up to ``until_s``; minus infinity if there is none."""
-    times_s = rows(tables.columns(kind), **values).get("time_s", np.zeros(0))
+    times_s = select_rows(tables.columns(kind), **values).get("time_s", np.zeros(0))
     return float(times_s[times_s <= until_s].max(initial=-inf))

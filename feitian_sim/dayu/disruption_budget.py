@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from feitian_sim.dayu.plan import rack_of
+from feitian_sim.dayu.plan import parse_rack
 
 
 class DisruptionBudget:
@@ -39,7 +39,7 @@ class DisruptionBudget:
             maximum = self._maximum(role)
             if maximum is not None and len(having) >= maximum:
                 return
-            is_free = maximum is None or all(rack_of(holder) == rack_of(machine) for holder in having)
+            is_free = maximum is None or all(parse_rack(holder) == parse_rack(machine) for holder in having)
             # A nested call may have started this machine meanwhile.
             if is_free and machine in waiting:
                 having[machine] = None

@@ -32,15 +32,15 @@ _RECEIVED_NS = 3_000_000_000
 Process = tuple[str, str]
 
 
-def _module(role: str) -> str:
+def _parse_module(role: str) -> str:
     return role.partition(".")[0]
 
 
-def _numbers(version: str) -> list[int]:
+def _parse_version(version: str) -> list[int]:
     return [int(part) for part in version.split(".")]
 
 
-def _quorum(role: facts.RoleKnown) -> int:
+def _compute_quorum(role: facts.RoleKnown) -> int:
     """Return how many servers of a leader-electing role must run: any quorum with a replicated log, else 1."""
     return role.custom_quorum or (len(role.machines.split()) // 2 + 1 if role.has_log else 1)
 
@@ -84,18 +84,23 @@ class VersionsAreInstalled(Invariant):
         #: Whether the rollout is paused, and when that last changed.
         self.is_paused, self.steered_ns = False, 0
 
-    def version(self, process: Process) -> str:
+    def get_version(self, process: Process) -> str:
         """Return the version that a process runs or last ran; empty if it has never run."""
         if process not in self.running:
             return ""
         return self.running[process] or (self.strategy.version if self.strategy is not None else "")
 
-    def processes(self, modules: Any) -> list[Process]:
+    def list_processes(self, modules: Any) -> list[Process]:
         """Return the Dayu-deployed processes of ``modules`` that have ever run, omitting offline machines."""
-        deployed = [(machine, name) for name in self.roles if _module(name) in modules for machine in self.machines(name)]
+        deployed = [
+            (machine, name)
+            for name in self.roles
+            if _parse_module(name) in modules
+            for machine in self.list_machines(name)
+        ]
         return [process for process in deployed if process in self.running and process[0] not in self.away]
 
-    def machines(self, role: str) -> list[str]:
+    def list_machines(self, role: str) -> list[str]:
         """The machines on which Dayu deploys a role."""
         machines: list[str] = self.roles[role].machines.split()
         return machines
@@ -138,7 +143,7 @@ class VersionsAreInstalled(Invariant):
         """Whether a batch still waits for another machine, and must therefore also wait for one that joins now."""
         others = [(machine, batch.role) for machine in batch.machines.split() if machine not in (joining, *self.away)]
         return batch is self._current and any(
-            process in self.running and process not in self.skipped and self.version(process) != batch.version
+            process in self.running and process not in self.skipped and self.get_version(process) != batch.version
             for process in others
         )
 
@@ -154,7 +159,7 @@ class VersionsAreInstalled(Invariant):
     def _on_process_stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         self.evaluated += 1
         process, text = (fact.machine, fact.role), f"{fact.role} on {fact.machine} was stopped for {fact.version}"
-        if self.version(process) == fact.version and process not in self.down:
+        if self.get_version(process) == fact.version and process not in self.down:
             self.violate(now_ns, f"{text}, which it runs already")
         if fact.epoch < self._epochs.get(fact.machine, 0):
             self.violate(now_ns, f"{text} by order of controller {fact.epoch}, after one of {self._epochs[fact.machine]}")
@@ -168,11 +173,11 @@ class VersionsAreInstalled(Invariant):
     @on("hardware.process_started")
     def _on_process_started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
         process = (fact.machine, fact.role)
-        is_known, before = process in self.running, self.version(process)
+        is_known, before = process in self.running, self.get_version(process)
         stopped = self.stopped.pop(process, None)
         self.down.pop(process, None)
         self.running[process] = fact.version
-        after = self.version(process)
+        after = self.get_version(process)
         if is_known and after == before:
             return
         self.since_ns[process] = now_ns
@@ -247,7 +252,7 @@ class DisruptionBudgetIsKept(_RolloutInvariant):
             self.violate(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {maximum} in one rack")
 
     def _evaluate_group(self, now_ns: int, fact: facts.ProcessStopped, machines: list[str]) -> None:
-        installed, majority = self._installed, _quorum(self._installed.roles[fact.role])
+        installed, majority = self._installed, _compute_quorum(self._installed.roles[fact.role])
         process = fact.machine, fact.role
         # The group loses nothing by a first installation, or by the stop of a process that is no member or is down.
         if process not in installed.running or fact.machine not in machines or process in installed.down:
@@ -331,7 +336,7 @@ class GatesAreKept(_RolloutInvariant):
             process = (machine, before.role)
             if process not in self._installed.running:
                 continue
-            runs, ran_ns = self._installed.version(process), now_ns - self._installed.since_ns[process]
+            runs, ran_ns = self._installed.get_version(process), now_ns - self._installed.since_ns[process]
             is_behind = runs != before.version or ran_ns < soak_ns
             if not is_behind or self.excuse("offline", machine in self._installed.away):
                 continue
@@ -360,24 +365,24 @@ class VersionsAreCompatible(_RolloutInvariant):
 
     @on("dayu.process_stopped")
     def _on_process_stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
-        installed, module = self._installed, _module(fact.role)
+        installed, module = self._installed, _parse_module(fact.role)
         if fact.machine in installed.away:
             return
         for need in self._needs:
-            oldest = _numbers(need.oldest)
+            oldest = _parse_version(need.oldest)
             if (need.module, need.version) == (module, fact.version):
                 self.evaluated += 1
                 old = [
                     process
-                    for process in installed.processes((need.other,))
-                    if _numbers(installed.version(process)) < oldest
+                    for process in installed.list_processes((need.other,))
+                    if _parse_version(installed.get_version(process)) < oldest
                 ]
-            elif need.other == module and _numbers(fact.version) < oldest:
+            elif need.other == module and _parse_version(fact.version) < oldest:
                 self.evaluated += 1
                 old = [
                     process
-                    for process in installed.processes((need.module,))
-                    if installed.version(process) == need.version
+                    for process in installed.list_processes((need.module,))
+                    if installed.get_version(process) == need.version
                 ]
             else:
                 continue
@@ -386,7 +391,7 @@ class VersionsAreCompatible(_RolloutInvariant):
                     f"{fact.role} on {fact.machine} was stopped for {fact.version}, and {old[0][1]} on {old[0][0]} runs"
                 )
                 reason = f"{need.module} {need.version} needs {need.other} {need.oldest}"
-                self.violate(now_ns, f"{text} {installed.version(old[0])}: {reason}")
+                self.violate(now_ns, f"{text} {installed.get_version(old[0])}: {reason}")
 
 
 class RolloutsLeaveOneVersion(_RolloutInvariant):
@@ -418,12 +423,12 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
         installed = self._installed
         if fact.outcome == "done":
             self._left |= versions
-        for process in installed.processes(versions):
-            runs = installed.version(process)
+        for process in installed.list_processes(versions):
+            runs = installed.get_version(process)
             if self.excuse("joined-late", installed.skipped.get(process, runs) != runs):
                 continue
             self.evaluated += 1
-            wanted = self._left.get(_module(process[1]), installed.strategy.version)
+            wanted = self._left.get(_parse_module(process[1]), installed.strategy.version)
             if wanted and runs != wanted:
                 text = f"rollout {fact.rollout} is {fact.outcome}, and {process[1]} on {process[0]} runs"
                 self.violate(now_ns, f"{text} {runs}, not {wanted}")
@@ -479,7 +484,7 @@ class RolloutsEnd(_RolloutInvariant):
         if (
             fact.ends_as != "dayu.rollout_ended"
             or now_ns - since_ns < self._bound_ns
-            or self._recoverable.rejection_reason()
+            or self._recoverable.explain_rejection()
         ):
             return
         if self.excuse("source-outside-core", self._spreads_package and not self._has_packages):
@@ -490,7 +495,7 @@ class RolloutsEnd(_RolloutInvariant):
         self.evaluated += 1
         if self._waits is None:
             self.violate(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and reports no reason to wait")
-        machines = self._installed.machines(self._waits.role)
+        machines = self._installed.list_machines(self._waits.role)
         healthy = [
             server
             for server in machines
@@ -498,13 +503,13 @@ class RolloutsEnd(_RolloutInvariant):
         ]
         role = self._installed.roles[self._waits.role]
         is_budget_spent = 0 < role.max_unavailable <= len(machines) - len(healthy)
-        lacks_quorum = role.is_group and len(healthy) <= _quorum(role)
+        lacks_quorum = role.is_group and len(healthy) <= _compute_quorum(role)
         if not is_budget_spent and not lacks_quorum:
             self.violate(now_ns, f"{self._waits.role} waits for other servers, and {' '.join(healthy)} are healthy")
 
     def at_end(self, now_ns: int) -> None:
         """Check that healed machines have restarted their stopped processes and run their desired versions."""
-        if now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
+        if now_ns < self._from_ns + self._bound_ns or self._recoverable.explain_rejection():
             return
         for machine, role in self._installed.stopped:
             if machine in self._core and now_ns - self._installed.down.get((machine, role), now_ns) >= self._bound_ns:
@@ -516,12 +521,12 @@ class RolloutsEnd(_RolloutInvariant):
             if self.excuse("source-outside-core", process[0] in self._installed.away and not self._has_packages):
                 continue
             self.evaluated += 1
-            runs = self._installed.version(process)
+            runs = self._installed.get_version(process)
             if runs and runs != version:
                 self.violate(now_ns, f"{process[1]} on {process[0]} runs {runs}, and was to get {version}")
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Dayu."""
     installed = VersionsAreInstalled()
     safety: list[Invariant] = [

@@ -27,7 +27,7 @@ from feitian_sim.dayu.messages import (
     RolloutControl,
 )
 from feitian_sim.dayu.moves import Operators
-from feitian_sim.dayu.plan import PlanRejected, deployment_plan, rollout_plan
+from feitian_sim.dayu.plan import PlanRejected, plan_deployment, plan_rollout
 from feitian_sim.dayu.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
@@ -125,9 +125,9 @@ class DayuMaster:
             self._read(call)
         return result
 
-    def image(self) -> tuple[object, int]:
+    def take_snapshot(self) -> tuple[object, int]:
         """See :class:`~feitian_sim.replog.StateMachine`."""
-        return self.database.image()
+        return self.database.take_snapshot()
 
     @property
     def object_count(self) -> int:
@@ -159,7 +159,7 @@ class DayuMaster:
         """Plan a rollout, and start it unless the plan is rejected as unsafe."""
         order: RequestRollout = call.message
         versions, database, config = dict(order.versions), self.database, self._parts.config
-        installed = {role.module: database.version(role.module) for role in database.roles}
+        installed = {role.module: database.get_version(role.module) for role in database.roles}
         command: Command
         try:
             if versions:
@@ -168,9 +168,9 @@ class DayuMaster:
                     for module, version in versions.items()
                     if installed.get(module) != version or not database.is_settled(module)
                 }
-                batches = rollout_plan(new, installed, database.roles, config.packages(installed), config.strategy)
+                batches = plan_rollout(new, installed, database.roles, config.list_packages(installed), config.strategy)
             else:
-                batches = deployment_plan(dict.fromkeys(installed, config.version), database.roles)
+                batches = plan_deployment(dict.fromkeys(installed, config.version), database.roles)
         except PlanRejected as rejected:
             command = RejectOrder(order.order, str(rejected))
         else:

@@ -9,21 +9,31 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel.measures.incident import Period
-from feitian_sim.kernel.measures.intervals import Interval, lengths
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Kinds, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.measures.intervals import Interval, measure_lengths
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Durations,
+    Kinds,
+    Metric,
+    Tables,
+    count,
+    lasted,
+    select_rows,
+)
 from feitian_sim.replog.metrics import create_elections_metric
 from feitian_sim.runtime.leaderless import Leadership
-from feitian_sim.runtime.packages.metrics import package_metrics
+from feitian_sim.runtime.packages.metrics import create_package_metrics
 
 _ENDED = "dayu.rollout_ended"
 _ORDERED = "dayu.batch_started"
 _INSTALLED = "dayu.installed"
 
 
-def _down_s(tables: Tables) -> Durations | None:
+def _measure_downtime_s(tables: Tables) -> Durations | None:
     """Return process downtimes; after a failed install, the downtime lasts until an install succeeds."""
     new_roles = {role for role, version in tables.lookup("dayu.role_listed", "role", "version").items() if not version}
-    found: list[Interval] = []
+    downtimes: list[Interval] = []
     down_since_s: dict[tuple[str, str], float] = {}
     has_served: set[tuple[str, str]] = set()
     installs = _list_rows(tables.columns(_INSTALLED), "machine", "role", "time_s", "down_s", "error")
@@ -33,14 +43,14 @@ def _down_s(tables: Tables) -> Durations | None:
             # A process that has never served causes no downtime.
             has_served.update(() if error else (process,))
         elif not error:
-            found.append((down_since_s.pop(process, time_s - down_s), time_s))
+            downtimes.append((down_since_s.pop(process, time_s - down_s), time_s))
         elif down_s:
             down_since_s.setdefault(process, time_s - down_s)
-    found += [(since_s, inf) for since_s in down_since_s.values()]
-    return lengths(found, tables) if found else None
+    downtimes += [(since_s, inf) for since_s in down_since_s.values()]
+    return measure_lengths(downtimes, tables) if downtimes else None
 
 
-def _offline_s(tables: Tables) -> Durations | None:
+def _measure_offline_s(tables: Tables) -> Durations | None:
     """Return how long Dayu found machines offline, counting those still offline up to the end of the run."""
     left = tables.columns("dayu.node_offline")
     if not left:
@@ -52,7 +62,7 @@ def _offline_s(tables: Tables) -> Durations | None:
         if back_s.get(machine, -inf) <= time_s
     ]
     open_s = tables.duration_s - np.array(since_s, dtype=np.float64)
-    return Durations(np.asarray(tables.column("dayu.node_back", "offline_s"), dtype=np.float64), open_s)
+    return Durations(np.asarray(tables.read_column("dayu.node_back", "offline_s"), dtype=np.float64), open_s)
 
 
 def _count_bad_version_machines(tables: Tables) -> float | None:
@@ -110,28 +120,28 @@ def _split_by_module(tables: Tables) -> dict[str, Tables]:
 
         return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
 
-    roles = tables.column(_ORDERED, "role").tolist()
+    roles = tables.read_column(_ORDERED, "role").tolist()
     return {module: select_tables(module) for module in dict.fromkeys(role.partition(".")[0] for role in roles)}
 
 
-def _phase_s(tables: Tables) -> float | None:
-    ordered_s, installed_s = tables.column(_ORDERED, "time_s"), tables.column(_INSTALLED, "time_s")
+def _measure_phase_s(tables: Tables) -> float | None:
+    ordered_s, installed_s = tables.read_column(_ORDERED, "time_s"), tables.read_column(_INSTALLED, "time_s")
     if not len(ordered_s):
         return None
     took_s = float(np.max(installed_s, initial=ordered_s[-1]) - ordered_s[0])
     return AtLeast(took_s) if _is_in_progress(tables) else took_s
 
 
-def _first_file_s(tables: Tables) -> float | None:
+def _measure_first_file_s(tables: Tables) -> float | None:
     """Return the time from the start of the deployment to the first file written.
 
     The result is None without a deployment, and a lower bound if no file was written.
     """
-    ordered = rows(tables.columns("dayu.rollout_started"), what="deploy")
+    ordered = select_rows(tables.columns("dayu.rollout_started"), what="deploy")
     if not ordered or not len(ordered["time_s"]):
         return None
     ordered_s = float(ordered["time_s"][0])
-    written = rows(tables.columns("pangu.operation"), op="write", ok=True)
+    written = select_rows(tables.columns("pangu.operation"), op="write", ok=True)
     if not written or not len(written["time_s"]):
         return AtLeast(tables.duration_s - ordered_s)
     return float(np.min(written["time_s"])) - ordered_s
@@ -143,8 +153,8 @@ def _spread_ratio(tables: Tables) -> float | None:
     found: list[float] = []
     is_open = False
     for place, package in enumerate(listed["package"].tolist() if fetched else ()):
-        took_s = rows(fetched, package=package)["took_s"]
-        pending = rows(tables.columns("run.unfinished"), ends_as="dayu.package_fetched", what=package)
+        took_s = select_rows(fetched, package=package)["took_s"]
+        pending = select_rows(tables.columns("run.unfinished"), ends_as="dayu.package_fetched", what=package)
         open_s = tables.duration_s - pending.get("start_s", np.zeros(0))
         took_s = np.concatenate([took_s, open_s])
         if len(took_s) > 1:
@@ -216,7 +226,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time for which a process did not serve because it got another version (dayu.installed). If that version "
         "did not serve, until an install succeeded or the run ended. The first deployment of a role does not count.",
-        _down_s,
+        _measure_downtime_s,
         statistics=True,
         label="process downtime in a rollout",
         category="duration",
@@ -237,7 +247,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the first batch (dayu.batch_started) until the last process had its version (dayu.installed). For one "
         "module ([pangu] after the name): of its processes. A lower bound while the rollout is in progress.",
-        _phase_s,
+        _measure_phase_s,
         kinds=Kinds("module", _split_by_module),
         label="rollout phase time",
         category="duration",
@@ -248,7 +258,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the command to deploy the platform (dayu.rollout_started) until the first file was written "
         "(pangu.operation).",
-        _first_file_s,
+        _measure_first_file_s,
         label="deployment until the first file",
         category="duration",
         better="lower",
@@ -259,7 +269,7 @@ METRICS: tuple[Metric, ...] = (
         "Time from when Dayu began to wait for a machine that rollouts then skipped as offline, until it ran its "
         "desired versions (dayu.node_back). Dayu has no heartbeats, so downtime before it had work for the machine does "
         "not count. One that had not returned counts with the time until the end of the run.",
-        _offline_s,
+        _measure_offline_s,
         statistics=True,
         label="node offline in a rollout",
         category="duration",
@@ -286,7 +296,9 @@ METRICS: tuple[Metric, ...] = (
         category="level",
         better="lower",
     ),
-    *package_metrics("dayu", "the command to install a package on a machine", "the one machine that has all packages"),
+    *create_package_metrics(
+        "dayu", "the command to install a package on a machine", "the one machine that has all packages"
+    ),
     LEADERSHIP.create_metric(),
     create_elections_metric(system="dayu", title="Dayu", group=LEADERSHIP.group),
 )

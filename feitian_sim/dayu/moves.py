@@ -26,7 +26,7 @@ class Operators(Protocol):
         """Cancel all unanswered commands, so that late retries cannot undo the next controller's work."""
         ...
 
-    def steps(self, move: Move) -> Iterable[Step]:
+    def list_steps(self, move: Move) -> Iterable[Step]:
         """Return the ordered steps that the subsystems execute to add, drain or decommission a machine."""
         ...
 
@@ -34,7 +34,7 @@ class Operators(Protocol):
         """Drain user workloads from a process before it is stopped; with ``returns_to_service``, return it to service."""
         ...
 
-    def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
+    def choose_successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
         """Choose a machine to take over the Nuwa server on ``machine``; empty if it hosts no such server.
 
         ``servers``: the machines that run a Nuwa server; ``avoided``: machines that must not be chosen.
@@ -77,7 +77,7 @@ class MachineMoves:
         for machine, move in list(self._database.moving.items()):
             if self._started.get(machine) != move:
                 self._started[machine] = move
-                steps = self._steps[machine] = [*self._operators.steps(move)]
+                steps = self._steps[machine] = [*self._operators.list_steps(move)]
                 if move == "add":
                     # The first step switches the machine on.
                     steps.insert(1, self._install)
@@ -102,8 +102,8 @@ class MachineMoves:
     def _hand_over(self, machine: str, done: Callable[[], object]) -> None:
         """Move the Nuwa server on ``machine``, if there is one, to another machine; then call ``done()``."""
         database = self._database
-        servers = database.role(NUWA_ROLE).machines
-        successor = self._operators.successor(machine, servers, (*database.out, *database.moving))
+        servers = database.get_role(NUWA_ROLE).machines
+        successor = self._operators.choose_successor(machine, servers, (*database.out, *database.moving))
         if not successor:
             done()
             return

@@ -78,11 +78,11 @@ class NodeDaemon:
         self._works.clear()
         self._cache.serve(self.process.endpoint, self._parts.source_of(self.process.endpoint))
         for role in tuple(self._stopped):
-            daemon = self._daemon(role)
+            daemon = self._get_daemon(role)
             daemon.release = self._stopped.pop(role)
             daemon.start()
 
-    def _daemon(self, role: str) -> Daemon:
+    def _get_daemon(self, role: str) -> Daemon:
         return next(daemon for daemon in self._machine.daemons if daemon.role == role)
 
     def _report_process(self, call: IncomingCall) -> None:
@@ -93,7 +93,7 @@ class NodeDaemon:
         if requested.role.endswith(PACKAGE):
             call.reply(ProcessState(serves=True, leads=False))
             return
-        role, daemon = requested.role, self._daemon(requested.role)
+        role, daemon = requested.role, self._get_daemon(requested.role)
         is_running = daemon.alive and role not in self._works
         serves = is_running and daemon.serves()
         call.reply(ProcessState(serves, self._parts.leads(role, self._machine.name), daemon.since_ns, is_running))
@@ -114,10 +114,11 @@ class NodeDaemon:
         if order.role.endswith(PACKAGE):
             self._works[order.role] = work = _Work(order.version, self._sim.now, [call])
             self._cache.fetch(
-                self._package(order.role, order.version).file_name, partial(self._on_package_fetched, order.role, work)
+                self._get_package(order.role, order.version).file_name,
+                partial(self._on_package_fetched, order.role, work),
             )
             return
-        daemon = self._daemon(order.role)
+        daemon = self._get_daemon(order.role)
         if not order.version:
             daemon.kill()
             daemon.release = None
@@ -129,7 +130,7 @@ class NodeDaemon:
         self._works[order.role] = work = _Work(order.version, self._sim.now, [call])
         self.process.owner.process(self._execute(order.role, daemon, work))
 
-    def _package(self, role: str, version: str) -> PackageConfig:
+    def _get_package(self, role: str, version: str) -> PackageConfig:
         return self._parts.packages()[role.partition(".")[0], version]
 
     def _on_package_fetched(self, role: str, work: _Work, reason: str) -> None:
@@ -148,7 +149,7 @@ class NodeDaemon:
         return runs and (daemon.running.version or self._parts.first_version) == version
 
     def _execute(self, role: str, daemon: Daemon, work: _Work) -> Steps:
-        package, down_ns = self._package(role, work.version), self._sim.now
+        package, down_ns = self._get_package(role, work.version), self._sim.now
         if not self._runs(daemon, work.version):
             reason = yield from self._fetch(package)
             if reason:

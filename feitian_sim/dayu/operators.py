@@ -14,7 +14,7 @@ from feitian_sim.dayu.moves import Step
 from feitian_sim.dayu.ports import MOVES_PORT
 from feitian_sim.fuxi.operator import FuxiOperator
 from feitian_sim.fuxi.wiring import FuxiCell
-from feitian_sim.hardware.server_placement import best_replacement
+from feitian_sim.hardware.server_placement import choose_replacement
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.nuwa.server import NUWA_PORT
@@ -31,14 +31,16 @@ class PlatformOperators:
     def __init__(self, context: CellContext, process: ServerProcess) -> None:
         self._context = context
         self._process = process
-        self._owner = process.owner.part(f"dayu.operators@{process.machine.name}")
+        self._owner = process.owner.create_part(f"dayu.operators@{process.machine.name}")
         self._has_pangu = context.find(PanguCell) is not None
         self._has_fuxi = context.find(FuxiCell) is not None
 
     @cached_property
     def _endpoint(self) -> Endpoint:
         process, context = self._process, self._context
-        return context.kuafu.endpoint(self._owner, process.machine, MOVES_PORT, context.identities.operator())
+        return context.kuafu.open_endpoint(
+            self._owner, process.machine, MOVES_PORT, context.identities.issue_for_operator()
+        )
 
     @cached_property
     def _pangu(self) -> Operator:
@@ -46,13 +48,13 @@ class PlatformOperators:
 
     @cached_property
     def _fuxi(self) -> FuxiOperator:
-        return self._context.cell(FuxiCell).operator(self._endpoint)
+        return self._context.cell(FuxiCell).create_operator(self._endpoint)
 
     def end(self) -> None:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
         self._owner.kill()
 
-    def steps(self, move: Move) -> Iterator[Step]:
+    def list_steps(self, move: Move) -> Iterator[Step]:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
         if move == "add":
             yield self._add
@@ -76,7 +78,7 @@ class PlatformOperators:
         else:
             vacate(self._endpoint, machine, returns_to_service, done)
 
-    def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
+    def choose_successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
         nuwa = self._context.find(NuwaCell)
         members = [TcpAddress.parse(address).machine for _, address in nuwa.configured] if nuwa is not None else []
@@ -93,7 +95,7 @@ class PlatformOperators:
             for candidate in self._context.datacenter.machines
             if answers(candidate) and candidate.disks and candidate.name not in avoided
         ]
-        found = best_replacement((candidate for candidate in able if candidate.name not in members), staying)
+        found = choose_replacement((candidate for candidate in able if candidate.name not in members), staying)
         if found is None:
             return ""
         nuwa.create_replacement(found).release = None

@@ -17,7 +17,7 @@ from feitian_sim.dayu.ports import PACKAGE as PACKAGE
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, WORKER_ROLE
 from feitian_sim.kernel import record
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.kernel.versions import version_numbers
+from feitian_sim.kernel.versions import parse_version
 
 #: Dayu's own module.
 OWN = "dayu"
@@ -82,7 +82,7 @@ class PlanRejected(ValueError):
         self.key = key
 
 
-def platform_roles(
+def build_platform_roles(
     found: Mapping[str, Sequence[str]], modules: Iterable[str], groups: Collection[str], logs: Mapping[str, int | None]
 ) -> tuple[Role, ...]:
     """Return the platform's roles in default upgrade order; release dependencies can override it.
@@ -100,7 +100,7 @@ def platform_roles(
     return tuple(sorted(roles, key=lambda role: (order[role.module], role.is_group == (role.module == OWN), role.name)))
 
 
-def rollout_plan(
+def plan_rollout(
     versions: Mapping[str, str],
     installed: Mapping[str, str],
     roles: Sequence[Role],
@@ -130,30 +130,30 @@ def rollout_plan(
     _check_rollbacks(new, [known.get((module, installed[module])) for module in versions], strategy)
     # A canary is most informative on a machine that has no other important role.
     busy = frozenset(machine for role in roles if role.is_group for machine in role.machines)
-    ordered = in_order([module for module in modules if module in versions], known, versions, running)
+    ordered = sort_by_dependencies([module for module in modules if module in versions], known, versions, running)
     return tuple(
         batch
         for module in ordered
         for batch in (
-            package_batch(module, versions[module], roles),
+            create_package_batch(module, versions[module], roles),
             *(
                 role_batch
                 for role in roles
                 if role.module == module
-                for role_batch in role_batches(role, versions[module], strategy, busy)
+                for role_batch in plan_role_batches(role, versions[module], strategy, busy)
             ),
         )
     )
 
 
-def deployment_plan(versions: Mapping[str, str], roles: Sequence[Role]) -> tuple[Batch, ...]:
+def plan_deployment(versions: Mapping[str, str], roles: Sequence[Role]) -> tuple[Batch, ...]:
     """The batches that deploy the platform on bare machines: one per role, since nothing is serving yet."""
     modules = dict.fromkeys(role.module for role in roles if role.module not in BASE)
     return tuple(
         batch
         for module in modules
         for batch in (
-            package_batch(module, versions[module], roles),
+            create_package_batch(module, versions[module], roles),
             *(
                 Batch(role.name, versions[module], role.machines, len(role.machines), 0)
                 for role in roles
@@ -163,13 +163,13 @@ def deployment_plan(versions: Mapping[str, str], roles: Sequence[Role]) -> tuple
     )
 
 
-def package_batch(module: str, version: str, roles: Iterable[Role]) -> Batch:
+def create_package_batch(module: str, version: str, roles: Iterable[Role]) -> Batch:
     """The batch that brings the package of a module to all machines that run one of its roles."""
     machines = tuple(dict.fromkeys(machine for role in roles if role.module == module for machine in role.machines))
     return Batch(f"{module}{PACKAGE}", version, machines, len(machines), 0)
 
 
-def in_order(
+def sort_by_dependencies(
     modules: Sequence[str],
     known: Mapping[tuple[str, str], PackageConfig],
     versions: Mapping[str, str],
@@ -205,23 +205,23 @@ def in_order(
     return ordered
 
 
-def max_concurrent(role: Role, strategy: StrategyConfig) -> int:
+def compute_max_concurrent(role: Role, strategy: StrategyConfig) -> int:
     """Largest number of processes of a role that may be restarted at one time."""
     # In floating point, 29 % of 100 is slightly below 29.
     default = 1 if role.is_group else max(1, int(round(len(role.machines) * strategy.batch, 9)))
     return strategy.max_unavailable.get(role.name, default)
 
 
-def rack_of(machine: str) -> str:
+def parse_rack(machine: str) -> str:
     """Return the rack of a machine, such as ``r3`` for ``r3/m1``."""
     return machine.partition("/")[0]
 
 
-def role_batches(
+def plan_role_batches(
     role: Role, version: str, strategy: StrategyConfig, busy: Collection[str] = frozenset()
 ) -> Iterator[Batch]:
     """Yield the upgrade batches of one role. ``busy`` machines become canaries only as a last resort."""
-    count, at_once = len(role.machines), max_concurrent(role, strategy)
+    count, at_once = len(role.machines), compute_max_concurrent(role, strategy)
     if role.is_group:
         if count - at_once < role.quorum and not strategy.allow_outage:
             needed = f"a majority is {role.quorum}" if role.has_log else "one must run"
@@ -243,7 +243,7 @@ def role_batches(
         yield Batch(role.name, version, canary, len(canary), strategy.canary_duration, is_canary=True)
     racks: dict[str, list[str]] = {}
     for machine in rest:
-        racks.setdefault(rack_of(machine), []).append(machine)
+        racks.setdefault(parse_rack(machine), []).append(machine)
     for machines in racks.values():
         for first in range(0, len(machines), at_once):
             batch = tuple(machines[first : first + at_once])
@@ -259,7 +259,7 @@ def _check_rollbacks(
         if not package.can_roll_back and strategy.on_alarm == "rollback":
             text = f"{name} {version} has no rollback, which a gate may need: set dayu.strategy.on_alarm to pause or stop"
             raise PlanRejected(("releases", name), text)
-        if old is not None and not old.can_roll_back and version_numbers(version) < version_numbers(old.version):
+        if old is not None and not old.can_roll_back and parse_version(version) < parse_version(old.version):
             text = f"{name} {old.version} cannot be rolled back: {version} cannot be installed over it"
             raise PlanRejected(("versions", name), text)
 
@@ -268,10 +268,10 @@ def _find_downgrades(running: Sequence[PackageConfig], versions: Mapping[str, st
     """Return the modules that get an older version, each with the running releases for which that is too old."""
     downgrades = {}
     for old in running:
-        new = version_numbers(versions.get(old.module, old.version))
-        if new < version_numbers(old.version):
+        new = parse_version(versions.get(old.module, old.version))
+        if new < parse_version(old.version):
             downgrades[old.module] = [
-                package for package in running if new < version_numbers(package.needs.get(old.module, "0"))
+                package for package in running if new < parse_version(package.needs.get(old.module, "0"))
             ]
     return downgrades
 
@@ -291,7 +291,7 @@ def _check_dependents(running: Sequence[PackageConfig], versions: Mapping[str, s
 def _check_needs(packages: Iterable[PackageConfig], goal: Mapping[str, str]) -> None:
     for package in packages:
         for module, version in package.needs.items():
-            if version_numbers(goal.get(module, "0")) < version_numbers(version):
+            if parse_version(goal.get(module, "0")) < parse_version(version):
                 raise PlanRejected(
                     ("releases", package.module),
                     f"{package.module} {package.version} needs {module} {version}, and there would be "

@@ -17,11 +17,11 @@ SOURCE_ROLE = "dayu.source"
 PACKAGE = ".package"
 
 
-def master_at(machine: str) -> str:
+def format_master_address(machine: str) -> str:
     """The address of the master on a machine."""
     return f"tcp://{machine}:{MASTER_PORT}"
 
 
-def node_at(machine: str) -> str:
+def format_node_address(machine: str) -> str:
     """The address of a machine's node daemon."""
     return f"tcp://{machine}:{NODE_PORT}"

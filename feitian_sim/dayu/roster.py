@@ -26,7 +26,7 @@ class DatabaseRoster:
         self._revision = 0
         self._idle: dict[str, Sequence[str]] = {}
 
-    def idle(self, role: str) -> Sequence[str]:
+    def list_idle_machines(self, role: str) -> Sequence[str]:
         """See :class:`~feitian_sim.runtime.roster.Roster`."""
         master = self._masters[self._turn % len(self._masters)]
         self._endpoint.call(

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from feitian_sim.kernel import SECOND, Stalled, silent_since_s
+from feitian_sim.kernel import SECOND, Stalled, compute_stall_cutoff_s
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.measured_run import MeasuredRun
 
@@ -27,8 +27,8 @@ def find_open_wait(tables: Tables) -> Wait | None:
     if not deferred or deferred["until_s"][-1] < tables.duration_s:
         return None
     role = str(deferred["role"][-1])
-    installed_s = max(rows(tables.columns("dayu.installed"), role=role).get("time_s", ()), default=0.0)
-    times_s = rows(deferred, role=role)["time_s"]
+    installed_s = max(select_rows(tables.columns("dayu.installed"), role=role).get("time_s", ()), default=0.0)
+    times_s = select_rows(deferred, role=role)["time_s"]
     times_s = times_s[times_s >= installed_s]
     return Wait(role, float(times_s[0]), str(deferred["reason"][-1])) if len(times_s) else None
 
@@ -36,14 +36,16 @@ def find_open_wait(tables: Tables) -> Wait | None:
 def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield a stall if a rollout has been blocked for a long time."""
     wait = find_open_wait(tables)
-    if wait is not None and wait.since_s < silent_since_s(tables):
+    if wait is not None and wait.since_s < compute_stall_cutoff_s(tables):
         yield Stalled("dayu", "rollout", 1, round(wait.since_s * SECOND), f"restarts of {wait.role} wait: {wait.reason}")
     blocked = tables.columns("dayu.gate_blocked")
     if not blocked:
         return
     since_s = float(blocked["time_s"][-1])
     steps = ("dayu.batch_started", "dayu.gate_evaluated", "dayu.gate_waits", "dayu.rollout_ended")
-    if since_s < silent_since_s(tables) and not any((tables.column(kind, "time_s") >= since_s).any() for kind in steps):
+    if since_s < compute_stall_cutoff_s(tables) and not any(
+        (tables.read_column(kind, "time_s") >= since_s).any() for kind in steps
+    ):
         yield Stalled("dayu", "rollout", 1, round(since_s * SECOND), f"its gate is closed: {blocked['reason'][-1]}")
 
 

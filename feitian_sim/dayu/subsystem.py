@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, SOURCE_ROLE
 from feitian_sim.runtime.health import inspect_log
-from feitian_sim.runtime.subsystem import Layout, Subsystem, every_server, one_per_rack, quorum_choice
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.subsystem import Layout, Subsystem, create_quorum_choice, every_server, one_per_rack
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import DayuConfig
@@ -29,11 +29,11 @@ DAYU = Subsystem(
         SummaryRow("dayu.leaderless_s.max", "Longest time without a master"),
         SummaryRow("dayu.rollout_s.max", "Longest rollout time"),
         SummaryRow("dayu.completed_count", "Rollouts completed", if_positive=("dayu.rollout_s.count",)),
-        if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
-        if_positive("dayu.bad_version_machines_count", "Machines with a bad version"),
+        show_if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
+        show_if_positive("dayu.bad_version_machines_count", "Machines with a bad version"),
     ),
     build="feitian_sim.dayu.wiring:DayuCell",
-    invariants="feitian_sim.dayu.invariants:invariants",
+    invariants="feitian_sim.dayu.invariants:create_invariants",
     roles={
         MASTER_ROLE: one_per_rack("servers", place=6, has_first_leader=True),
         SOURCE_ROLE: _place_source,
@@ -41,7 +41,7 @@ DAYU = Subsystem(
     },
     bare=lambda config, layout: every_server(config, layout) if config.bare else (),
     quorums=(MASTER_ROLE,),
-    choices=(quorum_choice("dayu"),),
+    choices=(create_quorum_choice("dayu"),),
     metrics="feitian_sim.dayu.metrics:METRICS",
     periods="feitian_sim.dayu.metrics:list_periods",
     health=lambda cell: inspect_log(MASTER_ROLE, cell.group),

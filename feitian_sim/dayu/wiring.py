@@ -31,8 +31,16 @@ from feitian_sim.dayu.master import DayuMaster, MasterContext
 from feitian_sim.dayu.messages import BE_DAYU, RequestMove, RequestRollout, RolloutControl
 from feitian_sim.dayu.node import NodeContext, NodeDaemon
 from feitian_sim.dayu.operators import PlatformOperators
-from feitian_sim.dayu.plan import OF_USERS, OWN, Role, platform_roles
-from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, OPERATOR_PORT, SOURCE_PORT, SOURCE_ROLE, master_at, node_at
+from feitian_sim.dayu.plan import OF_USERS, OWN, Role, build_platform_roles
+from feitian_sim.dayu.ports import (
+    MASTER_ROLE,
+    NODE_ROLE,
+    OPERATOR_PORT,
+    SOURCE_PORT,
+    SOURCE_ROLE,
+    format_master_address,
+    format_node_address,
+)
 from feitian_sim.dayu.roster import DatabaseRoster
 from feitian_sim.hardware import ClusterConfig, Machine
 from feitian_sim.hardware.release import ORIGINAL, Release
@@ -44,7 +52,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.packages.cache import PackageCache
 from feitian_sim.runtime.packages.machine_source import MachineSource, PackageFiles
-from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts, imports_at_full_speed
+from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts, count_full_speed_imports
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.shennong.wiring import ShennongCell
 
@@ -68,7 +76,7 @@ class DayuCell:
                 # Otherwise the agent would start lazily, at the first service lookup, and be unknown to Dayu.
                 nuwa.agent(machine)
         machines = context.machines(MASTER_ROLE)
-        addresses = {number: master_at(machine.name) for number, machine in enumerate(machines)}
+        addresses = {number: format_master_address(machine.name) for number, machine in enumerate(machines)}
         self.group = Group("dayu", addresses, first_leader=0, quorums=context.quorums[MASTER_ROLE])
         parts = MasterContext(
             datacenter=context.datacenter,
@@ -77,7 +85,7 @@ class DayuCell:
             group=self.group,
             config=config,
             database=lambda: Database(self.roles, config.version, self._bare, self._absent),
-            gate=self._gate,
+            gate=self._create_gate,
             history=DatabaseHistory(context.sim),
             operators=partial(PlatformOperators, context),
         )
@@ -85,7 +93,7 @@ class DayuCell:
             MASTER_ROLE, lambda machine, number: DayuMaster(parts, machine, number), leads=lambda master: master.leads
         )
         self._files = PackageFiles(context.datacenter, context.machines(SOURCE_ROLE)[0])
-        self._source = context.servers(SOURCE_ROLE, self._new_source)[0]
+        self._source = context.servers(SOURCE_ROLE, self._create_source)[0]
         self._settings = settings = cache_settings(config, context.datacenter.config)
         node_parts = NodeContext(
             kuafu=context.kuafu,
@@ -93,7 +101,7 @@ class DayuCell:
             packages=lambda: self.packages,
             first_version=config.version,
             cache_of=lambda machine: PackageCache(context.datacenter, machine, settings),
-            source_of=self._source_of,
+            source_of=self._create_source_client,
             leads=self._leads,
         )
         self.nodes = [NodeDaemon(node_parts, machine) for machine in context.machines(NODE_ROLE)]
@@ -123,21 +131,21 @@ class DayuCell:
             else quorums.count_tolerated(tuple(range(len(self._context.machines(role)))))
             for role, quorums in self._context.quorums.items()
         }
-        return platform_roles(found, modules, self._context.leaders, logs)
+        return build_platform_roles(found, modules, self._context.leaders, logs)
 
     @cached_property
     def packages(self) -> dict[tuple[str, str], PackageConfig]:
         """Releases by module and version, the initial ones included."""
-        packages = self._config.packages(role.module for role in self.roles)
+        packages = self._config.list_packages(role.module for role in self.roles)
         return {(package.module, package.version): package for package in packages}
 
-    def _new_source(self, machine: Machine, _: int) -> ServerProcess:
+    def _create_source(self, machine: Machine, _: int) -> ServerProcess:
         """Create the package source: the server process that has all packages from the start."""
         process = ServerProcess(self._context.kuafu, self._context.identities, machine, SOURCE_ROLE, SOURCE_PORT)
         process.on_start.append(lambda: self._files.serve(process.endpoint, BE_DAYU))
         return process
 
-    def _source_of(self, endpoint: Endpoint) -> MachineSource | None:
+    def _create_source_client(self, endpoint: Endpoint) -> MachineSource | None:
         """Return a node daemon's client for the package source; None on the source machine itself."""
         if endpoint.machine is self._source.machine:
             return None
@@ -147,7 +155,7 @@ class DayuCell:
         leader = self._context.leaders.get(role)
         return leader is not None and leader() == machine
 
-    def _gate(self, process: ServerProcess) -> Gate:
+    def _create_gate(self, process: ServerProcess) -> Gate:
         if self._shennong is None:
             return Gate(None, self._config.retry)
         return Gate(LeaderFinder(process.endpoint, self._shennong.monitor_on(process.machine)), self._config.retry)
@@ -156,7 +164,7 @@ class DayuCell:
         """Emit the initial packages and roles, and schedule the operator's commands."""
         for package in self.packages.values():
             self._files.put(package.file_name, package.size)
-            pieces, nic = self._settings.pieces_in(package.size), self._context.datacenter.config.fastest_nic_bps
+            pieces, nic = self._settings.count_pieces(package.size), self._context.datacenter.config.fastest_nic_bps
             self._sim.emit(PackageListed(package.file_name, package.size, pieces, nic / 8))
         first = {role.module: Release(role.module, self._config.version) for role in self.roles}
         for machine in self._context.datacenter.machines:
@@ -219,7 +227,9 @@ class DayuCell:
         """The operator's process, on the first client machine."""
         machine = self._context.datacenter.client_machines[0]
         owner = self._sim.owner("dayu.operator")
-        endpoint = self._context.kuafu.endpoint(owner, machine, OPERATOR_PORT, self._context.identities.operator())
+        endpoint = self._context.kuafu.open_endpoint(
+            owner, machine, OPERATOR_PORT, self._context.identities.issue_for_operator()
+        )
         return DayuClient(endpoint, [master.process.address for master in self.masters])
 
 
@@ -228,7 +238,7 @@ def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
     return CacheSettings(
         spread=config.spread,
         unpack=config.unpack,
-        address_of=node_at,
+        address_of=format_node_address,
         need=BE_DAYU,
         facts=PackageFacts(PackageFetched, PieceStored, PackageUnpacked, PieceForwarded),
         call_ns=_CALL_NS,
@@ -236,5 +246,5 @@ def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
         timeout_ns=config.node_timeout,
         missing_ns=config.node_timeout,
         margin_ns=SECOND,
-        imports=imports_at_full_speed(cluster),
+        imports=count_full_speed_imports(cluster),
     )

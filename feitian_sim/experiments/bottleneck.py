@@ -47,7 +47,7 @@ def _name_limits(*shares: tuple[Limit, float]) -> Bottleneck:
 
 def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     """Return the longest wait of repair; None if copies ran for longer, or if no scenario key sets that wait."""
-    shares = [(LIMITS[wait], values.get(pangu.metric_id(LIMITS[wait]), 0.0)) for wait in WAITS]
+    shares = [(LIMITS[wait], values.get(pangu.format_metric_id(LIMITS[wait]), 0.0)) for wait in WAITS]
     running_ratio = 1 - sum(share for _, share in shares)
     limit, share = max(shares, key=itemgetter(1))
     return _name_limits((limit, share)) if share > running_ratio and limit.key else None
@@ -65,7 +65,7 @@ def measure_degraded_without_majority_s(tables: Tables) -> float:
     return float(sum((ends_s.clip(*outage) - starts_s.clip(*outage)).sum() for outage in outages))
 
 
-def detection_bottleneck(values: Mapping[str, float], *, without_majority_s: float) -> Bottleneck | None:
+def find_detection_bottleneck(values: Mapping[str, float], *, without_majority_s: float) -> Bottleneck | None:
     """Return what kept repair from working, if that was over half of the time with reduced redundancy.
 
     Nothing is detected or repaired without a master. Its absence is no bottleneck if repair would have waited anyway.
@@ -73,9 +73,11 @@ def detection_bottleneck(values: Mapping[str, float], *, without_majority_s: flo
     """
     if not (at_risk_s := values.get("pangu.time_at_risk_s", 0.0)):
         return None
-    shares = [(limit, values.get(pangu.metric_id(limit), 0.0)) for limit in pangu.RISK_LIMITS]
+    shares = [(limit, values.get(pangu.format_metric_id(limit), 0.0)) for limit in pangu.RISK_LIMITS]
     undetected = sum(share for _, share in shares)
-    waiting = sum(values.get(pangu.metric_id(LIMITS[number]), 0.0) for number in (NO_TARGET, SERVERS, DISK_SPACE, DELAY))
+    waiting = sum(
+        values.get(pangu.format_metric_id(LIMITS[number]), 0.0) for number in (NO_TARGET, SERVERS, DISK_SPACE, DELAY)
+    )
     leaderless = min(1.0, without_majority_s / at_risk_s)
     delays_detection = undetected > 0.5 and leaderless > undetected / 2
     halts_repair = leaderless > 0.5 and waiting < 0.5

@@ -5,18 +5,18 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from feitian_sim.experiments.bottleneck import detection_bottleneck, measure_degraded_without_majority_s
+from feitian_sim.experiments.bottleneck import find_detection_bottleneck, measure_degraded_without_majority_s
 from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Activity, Remark, Usage, select_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.facts.core import BelowMinimum, Repair, RepairLimited
 from feitian_sim.pangu.facts.moves import CommitTime, CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.load_limits import COMMIT_KEYS
-from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
+from feitian_sim.pangu.metrics.bottleneck import format_metric_id, has_too_few_servers
 from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
 from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
 from feitian_sim.pangu.placement.policy import DISKS_FULL
@@ -89,7 +89,7 @@ def measure_moves(reason: str, run: MeasuredRun) -> Activity | None:
     verb = "took" if moves.is_finished else "was unfinished after"
     summary = f"{label.capitalize()} {verb} {format_seconds(float(moves.duration_s))} and moved {moved}."
     if reason == "balance" and tables.count("pangu.balance"):
-        low, high = (format_quantity(tables.last("pangu.balance", end), "ratio") for end in ("minimum", "maximum"))
+        low, high = (format_quantity(tables.find_last("pangu.balance", end), "ratio") for end in ("minimum", "maximum"))
         fill = high if low == high else f"{low.removesuffix(' %')} to {high}"
         summary += f" Servers ended {fill} full."
     return Activity(
@@ -106,17 +106,17 @@ def measure_moves(reason: str, run: MeasuredRun) -> Activity | None:
 def list_blocked_requests(run: MeasuredRun) -> Iterator[Remark]:
     """Yield the reasons for which Pangu could not serve requests at any speed."""
     tables = run.tables
-    if len(blocked_s := tables.column(BelowMinimum.kind, "since_s")):
+    if len(blocked_s := tables.read_column(BelowMinimum.kind, "since_s")):
         since = format_seconds(float(blocked_s.min()))
         text = f"Requests were blocked by too few live replicas or shards, first at {since}"
         yield Remark("min_pieces", text, ("pangu.min_pieces",))
-    if len(full_s := tables.column("pangu.cluster_full", "time_s")):
-        keys = ("pangu.full_at.writes", _CAPACITY) if run.config(PanguConfig).full_at.writes < 1 else (_CAPACITY,)
+    if len(full_s := tables.read_column("pangu.cluster_full", "time_s")):
+        keys = ("pangu.full_at.writes", _CAPACITY) if run.get_config(PanguConfig).full_at.writes < 1 else (_CAPACITY,)
         yield Remark("disk_space", f"The disks were full after {format_seconds(full_s[0])}", keys)
 
 
 def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes: float) -> tuple[Usage, ...]:
-    facts = rows(run.tables.columns(CopyUsage.kind), activity=activity)
+    facts = select_rows(run.tables.columns(CopyUsage.kind), activity=activity)
     if not facts:
         return ()
     means = dict(zip(facts["resource_type"].tolist(), facts["mean_ratio"].tolist(), strict=True))
@@ -139,7 +139,7 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     ]
     # Placement groups move under the limits of repair.
     sections = _SECTIONS["repair" if _is_backfill(run.tables) else activity]
-    config = run.config(PanguConfig)
+    config = run.get_config(PanguConfig)
     cluster_keys = _find_keys(config, sections, "per_cluster") or ("pangu.repair.disk_share",)
     server_keys = _find_keys(config, sections, "per_server") or (f"pangu.{sections[0]}.per_server",)
     has_own_planner = activity == "repair" and run.scenario.components.get("repair_planner", DEFAULT) != DEFAULT
@@ -186,7 +186,7 @@ def _list_copy_costs(
     activity: str, run: MeasuredRun, sections: tuple[str, ...], *, copies: float, size_bytes: float
 ) -> Iterator[Usage]:
     """Yield how much of its rate limit the mean finished copy used, and the shares of its time for fixed costs."""
-    config = run.config(PanguConfig)
+    config = run.get_config(PanguConfig)
     if not (held_s := _measure_held_s(activity, run.tables)):
         return
     noun = _NOUNS[activity]
@@ -220,7 +220,9 @@ def _measure_held_s(activity: str, tables: Tables) -> float:
     if batched := tables.lookup(SlotsHeld.kind, "activity", "mean_s"):
         return float(batched.get(activity, 0.0))
     copies = (
-        tables.columns(Repair.kind) if activity == "repair" else rows(tables.columns(ReplicaMoved.kind), reason=activity)
+        tables.columns(Repair.kind)
+        if activity == "repair"
+        else select_rows(tables.columns(ReplicaMoved.kind), reason=activity)
     )
     return float((copies["time_s"] - copies["started_s"]).mean()) if copies else 0.0
 
@@ -245,13 +247,13 @@ def _is_backfill(tables: Tables) -> bool:
 
 def _describe_wait(subject: str, limit: int, waited_s: float, run: MeasuredRun) -> Remark:
     reason, keys = _WAITS[limit]
-    if limit == limits.DISK_SPACE and run.config(PanguConfig).full_at.copies < 1:
+    if limit == limits.DISK_SPACE and run.get_config(PanguConfig).full_at.copies < 1:
         keys = ("pangu.full_at.copies", *keys)
     return Remark(limits.LIMITS[limit].name, f"{subject} waited {format_seconds(waited_s)} {reason}", keys)
 
 
 def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
-    if found := detection_bottleneck(run.values, without_majority_s=measure_degraded_without_majority_s(run.tables)):
+    if found := find_detection_bottleneck(run.values, without_majority_s=measure_degraded_without_majority_s(run.tables)):
         is_unfinished = math.inf in find_risk_periods_s(run.tables)
         period = "the time degraded until the run ended" if is_unfinished else "the time degraded"
         text = f"Of {period}, {100 * found.share:.0f} % was due to {found.resource}"
@@ -259,7 +261,7 @@ def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
     durations_s = run.tables.lookup(RepairLimited.kind, "limit", "duration_s")
     total_s = sum(durations_s.values())
     for limit in _WAITS:
-        ratio = run.values.get(metric_id(limits.LIMITS[limit]), 0.0)
+        ratio = run.values.get(format_metric_id(limits.LIMITS[limit]), 0.0)
         if ratio >= _MIN_WAIT_RATIO:
             yield _describe_wait("Repair", limit, ratio * total_s, run)
 

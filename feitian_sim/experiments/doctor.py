@@ -33,23 +33,23 @@ class Check:
 def examine(results: Path, data_dirs: Iterable[Path]) -> list[Check]:
     """Run all environment checks; return the results in the order in which problems should be fixed."""
     return [
-        _python(),
-        *_packages(),
-        _writable("results folder", results),
+        _check_python(),
+        *_check_packages(),
+        _check_writable("results folder", results),
         _free_space(results),
-        _writable("temporary folder", Path(tempfile.gettempdir())),
-        _numba_cache(),
-        _traces(data_dirs),
-        _fonts(),
+        _check_writable("temporary folder", Path(tempfile.gettempdir())),
+        _check_numba_cache(),
+        _check_traces(data_dirs),
+        _check_fonts(),
     ]
 
 
-def _python() -> Check:
-    found = ".".join(map(str, sys.version_info[:3]))
-    return Check("Python", sys.version_info >= _OLDEST_PYTHON, found, "install Python 3.11 or newer")
+def _check_python() -> Check:
+    python_version = ".".join(map(str, sys.version_info[:3]))
+    return Check("Python", sys.version_info >= _OLDEST_PYTHON, python_version, "install Python 3.11 or newer")
 
 
-def _packages() -> list[Check]:
+def _check_packages() -> list[Check]:
     from packaging.requirements import Requirement
 
     try:
@@ -59,38 +59,38 @@ def _packages() -> list[Check]:
     checks = []
     for requirement in map(Requirement, lines):
         if requirement.marker is None or requirement.marker.evaluate({"extra": ""}):
-            found = _version(requirement.name)
-            ok = bool(found) and requirement.specifier.contains(found, prereleases=True)
-            checks.append(Check(requirement.name, ok, found or "missing", f"pip install '{requirement}'"))
+            installed_version = _read_installed_version(requirement.name)
+            ok = bool(installed_version) and requirement.specifier.contains(installed_version, prereleases=True)
+            checks.append(Check(requirement.name, ok, installed_version or "missing", f"pip install '{requirement}'"))
     return checks
 
 
-def _version(name: str) -> str:
+def _read_installed_version(name: str) -> str:
     try:
         return metadata.version(name)
     except metadata.PackageNotFoundError:
         return ""
 
 
-def _nearest_existing(folder: Path) -> Path:
+def _find_nearest_existing(folder: Path) -> Path:
     """A missing folder is created when it is needed, so its nearest existing parent is checked."""
     return next((path for path in (folder, *folder.parents) if path.exists()), folder)
 
 
-def _writable(name: str, folder: Path) -> Check:
+def _check_writable(name: str, folder: Path) -> Check:
     try:
-        probe(_nearest_existing(folder))
+        probe(_find_nearest_existing(folder))
     except (EnvironmentFailure, OSError) as error:
         return Check(name, False, str(error), "make it writable, or choose another with -o DIR")
     return Check(name, True, str(folder))
 
 
 def _free_space(folder: Path) -> Check:
-    free = shutil.disk_usage(_nearest_existing(folder)).free
+    free = shutil.disk_usage(_find_nearest_existing(folder)).free
     return Check("free disk", free >= MIN_FREE_BYTES, f"{free / 1e9:,.1f} GB", "free some space")
 
 
-def _numba_cache() -> Check:
+def _check_numba_cache() -> Check:
     folder, status = find_cache_folder(), "no writable folder: every large run compiles"
     if folder is not None:
         state = "complete" if is_precompiled() else "large runs may compile first: see `feitian doctor --compile`"
@@ -98,14 +98,14 @@ def _numba_cache() -> Check:
     return Check("numba cache", folder is not None, status, "set NUMBA_CACHE_DIR to a writable folder", required=False)
 
 
-def _traces(data_dirs: Iterable[Path]) -> Check:
+def _check_traces(data_dirs: Iterable[Path]) -> Check:
     folders = [folder for folder in data_dirs if folder.is_dir()]
-    found = ", ".join(map(str, folders)) if folders else "none"
+    listing = ", ".join(map(str, folders)) if folders else "none"
     remedy = "scenarios that replay published traces need --data DIR or $FEITIAN_DATA"
-    return Check("published traces", bool(folders), found, remedy, required=False)
+    return Check("published traces", bool(folders), listing, remedy, required=False)
 
 
-def _fonts() -> Check:
+def _check_fonts() -> Check:
     from matplotlib import font_manager
 
     try:

@@ -34,7 +34,7 @@ def import_kind(name: str) -> type[StudyKind]:
     return kind
 
 
-def kind_of(folder: Path) -> type[StudyKind]:
+def read_study_kind(folder: Path) -> type[StudyKind]:
     """Return the kind of the study in a results folder. Raises EnvironmentFailure."""
     if not (folder / PLAN).is_file():
         specific = (kind for kind in map(import_kind, KINDS) if kind.document_file != Run.document_file)
@@ -48,7 +48,7 @@ def kind_of(folder: Path) -> type[StudyKind]:
 
 def read_request(folder: Path, *, use_original: bool) -> StudyRequest:
     """Return the request of the study in ``folder``; see :func:`.studies.request.restore_request`."""
-    plan, kind = read_plan(folder), kind_of(folder)
+    plan, kind = read_plan(folder), read_study_kind(folder)
     return restore_request(folder, plan, kind.model_validate(plan["params"]), use_original=use_original)
 
 

@@ -5,24 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Activity, Remark, Usage, select_used
-from feitian_sim.hardware.bottleneck_metrics import metric_id
+from feitian_sim.hardware.bottleneck_metrics import format_metric_id
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.resources import FLOW_CONTROL, ResourceType
 from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.runtime.load_limits import LOAD_LIMITS, RelatedKeys, Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.subsystem import resource_types
+from feitian_sim.runtime.subsystem import list_resource_types
 
 
 def measure_load(run: MeasuredRun) -> Activity:
     """Return the utilisation of the resources and limits while any workload was active."""
-    configured = run.scenario.configured()
+    configured = run.scenario.collect_configs()
     declared = [limit for system in run.scenario.used if system.name in configured for limit in system.load_limits]
     declared += LOAD_LIMITS
     related = [keys for keys in declared if isinstance(keys, RelatedKeys)]
     # From the inside out: a request holds later ones while it waits for earlier ones.
-    resources = sorted(resource_types(run.scenario.used), key=FLOW_CONTROL.__contains__)
-    usages = [_measure_resource(resource, run, related) for resource in resources if run.values.get(metric_id(resource))]
+    resources = sorted(list_resource_types(run.scenario.used), key=FLOW_CONTROL.__contains__)
+    usages = [
+        _measure_resource(resource, run, related) for resource in resources if run.values.get(format_metric_id(resource))
+    ]
     usages += (_measure_wait(wait, run) for wait in declared if isinstance(wait, Wait))
     shown = select_used(usages)
     clients = tuple(_list_concurrency_keys(run))
@@ -42,17 +44,17 @@ def _list_concurrency_keys(run: MeasuredRun) -> Iterator[str]:
 
 
 def _measure_resource(resource: ResourceType, run: MeasuredRun, related: Sequence[RelatedKeys]) -> Usage:
-    is_busy = round(run.values[metric_id(resource)], 2) >= BUSY
+    is_busy = round(run.values[format_metric_id(resource)], 2) >= BUSY
     capacity_keys = resource.list_keys(run.scenario) if is_busy else ()
     keys = (*capacity_keys, *_list_related_keys(resource.name, run, related))
     return Usage(
         name=resource.name,
         label=resource.title,
         mean_ratio=run.tables.lookup(Busiest.kind, "resource_type", "mean_ratio")[resource.name],
-        busiest_ratio=run.values[metric_id(resource)],
+        busiest_ratio=run.values[format_metric_id(resource)],
         phrase=AT_THE_LIMIT if resource.meter == "queue" else "{share}",
         keys=tuple(dict.fromkeys(keys)),
-        metrics=(metric_id(resource),),
+        metrics=(format_metric_id(resource),),
     )
 
 

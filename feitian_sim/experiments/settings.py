@@ -143,7 +143,7 @@ def read_preset_assumptions(name: str) -> PresetAssumptions:
 def list_settings(loaded: Loaded, preset_keys: Mapping[str, str]) -> list[Setting]:
     """Return the numeric settings of the cluster, the running systems, the loads, the faults and the operations."""
     scenario = loaded.scenario
-    sections: dict[str, Any] = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, **scenario.configured()}
+    sections: dict[str, Any] = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, **scenario.collect_configs()}
     sections |= {"load": scenario.load, "faults": scenario.faults, "operations": scenario.operations}
     walk = _Walk(loaded, preset_keys)
     return [setting for key, value in sections.items() for setting in walk.visit(value, _Place((key,)))]

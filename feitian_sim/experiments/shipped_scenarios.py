@@ -12,8 +12,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.settings.shipped_files import folder as folder
-from feitian_sim.kernel.settings.shipped_files import names_like
+from feitian_sim.kernel.settings.shipped_files import list_matching_names, locate_folder
 
 VALIDATION = "validation"
 SCHEMA = "feitian.schema.json"
@@ -53,7 +52,7 @@ class ShippedScenario:
         """The data files that the scenario needs and that are not shipped: published traces and measurements."""
         names = (
             name
-            for file in self._files()
+            for file in self._list_files()
             if file.suffix == ".yaml"
             for name in _DATA_FILE.findall(_SUMMARY_KEYS.sub("", _without_comments(file)))
             if not (file.parent / name).is_file()
@@ -65,13 +64,13 @@ class ShippedScenario:
 
         The scenario comes first, under ``name``. Raises ScenarioError if it needs another file of that name.
         """
-        _, *needed = self._files()
+        _, *needed = self._list_files()
         if name in (file.name for file in needed):
             raise ScenarioError(f"{self.id} needs another file that is called {name}: choose another name")
         own = _relocate_paths(self.path).replace(f"scenarios/{self.id}.yaml".encode(), name.encode())
         return {name: own} | {file.name: _relocate_paths(file) for file in needed}
 
-    def _files(self) -> list[Path]:
+    def _list_files(self) -> list[Path]:
         """The scenario's file, then the shipped files that it names or extends, directly or not."""
         files = [self.path]
         for file in files:
@@ -98,7 +97,7 @@ def _relocate_paths(file: Path) -> bytes:
 
 def list_shipped_scenarios() -> Iterator[ShippedScenario]:
     """Every shipped scenario: the quickstart, the other examples by path, then checks and validations."""
-    root = folder()
+    root = locate_folder()
     paths = [path.relative_to(root) for path in root.rglob("*.yaml")]
     for path in sorted(paths, key=lambda path: (path.parts[0] in _NOT_EXAMPLES, len(path.parts) > 1, path)):
         yield ShippedScenario(path.with_suffix("").as_posix(), root / path)
@@ -106,9 +105,9 @@ def list_shipped_scenarios() -> Iterator[ShippedScenario]:
 
 def find_shipped_scenario(name: str) -> ShippedScenario:
     """The shipped scenario with this id, or with this last part of an id. Raises ScenarioError with similar ids."""
-    ids = names_like(Path(name))
+    ids = list_matching_names(Path(name))
     if len(ids) == 1:
-        return ShippedScenario(ids[0], folder() / f"{ids[0]}.yaml")
+        return ShippedScenario(ids[0], locate_folder() / f"{ids[0]}.yaml")
     if not ids:
         every = [scenario.id for scenario in list_shipped_scenarios()]
         near = get_close_matches(name, {part for id_ in every for part in (id_, id_.rpartition("/")[2])}, cutoff=0.7)
@@ -118,17 +117,17 @@ def find_shipped_scenario(name: str) -> ShippedScenario:
     raise ScenarioError(f"there is no example {name!r}{hint} `feitian list scenarios` prints all names")
 
 
-def validations(names: tuple[str, ...] = ()) -> list[Path]:
+def list_validation_files(names: tuple[str, ...] = ()) -> list[Path]:
     """The files of these validations, or of all shipped ones. Raises ScenarioError for one that does not exist.
 
     An argument that ends in ``.yaml`` or ``.yml`` is a path. Any other is the name of a shipped validation (``mm1`` or
     ``validation/mm1``) or, failing that, a path.
     """
     # Imported here: the package takes a second to load, and a listing does not need it.
-    from feitian_sim.runtime.lint import suggestion
+    from feitian_sim.runtime.lint import format_suggestion
 
     def list_validations() -> dict[str, Path]:
-        return {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
+        return {path.stem: path for path in sorted((locate_folder() / VALIDATION).glob("*.yaml"))}
 
     def find(name: str) -> Path:
         path = Path(name)
@@ -138,7 +137,7 @@ def validations(names: tuple[str, ...] = ()) -> list[Path]:
             return path
         found = list_validations().get(name.removeprefix(f"{VALIDATION}/"), path)
         if not found.is_file():
-            raise ScenarioError(f"there is no validation {name!r}{suggestion(name, list_validations())}")
+            raise ScenarioError(f"there is no validation {name!r}{format_suggestion(name, list_validations())}")
         return found
 
     return [find(name) for name in names] if names else list(list_validations().values())

@@ -65,22 +65,22 @@ class Places:
         """Whether ``machine`` runs ``role``."""
         return machine in self.roles.get(role, {})
 
-    def first_of(self, role: str) -> str | None:
+    def find_first_machine(self, role: str) -> str | None:
         """The first machine that runs ``role``."""
         return next(iter(self.roles.get(role, {})), None)
 
     @property
     def servers(self) -> tuple[str, ...]:
         """The names of all machines except the client machines."""
-        return tuple(machine for machine in self.machines if rack_of(machine) != CLIENT_RACK)
+        return tuple(machine for machine in self.machines if parse_rack(machine) != CLIENT_RACK)
 
 
-def rack_of(name: str) -> str:
+def parse_rack(name: str) -> str:
     """The rack of a machine or disk."""
     return name.split("/", 1)[0]
 
 
-def machine_of(disk: str) -> str:
+def parse_machine(disk: str) -> str:
     """Return the name of the machine that contains ``disk``."""
     return disk.rsplit("/", 1)[0]
 
@@ -91,7 +91,7 @@ def process_name(role: str, machine: str) -> str:
 
 
 @cache
-def _disk_suffixes(count: int) -> tuple[str, ...]:
+def _list_disk_suffixes(count: int) -> tuple[str, ...]:
     return tuple(f"/d{disk}" for disk in range(count))
 
 
@@ -100,24 +100,24 @@ def list_clients(cluster: ClusterConfig) -> tuple[str, ...]:
     return tuple(f"{CLIENT_RACK}/m{number}" for number in range(cluster.client_config.machines))
 
 
-def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
+def build_places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
     """Return the names of all parts of ``cluster``; ``roles`` maps a role to the machines that run it."""
     racks, zones = cluster.rack_names, cluster.zone_names
     kinds = dict(cluster.inventory.list_servers())
     servers = tuple(kinds)
     clients = list_clients(cluster)
     machines = servers + clients
-    switches, links = _network_names(cluster, machines)
+    switches, links = _list_network_names(cluster, machines)
     zone_of: dict[str, str] = {}
     if zones:
         zone_of = {rack: zones[zone] for rack, zone in zip(racks, cluster.rack_zones, strict=True)}
-        zone_of |= {server: zone_of[rack_of(server)] for server in servers}
-        zone_of |= {client: zones[cluster.client_zone(number)] for number, client in enumerate(clients)}
+        zone_of |= {server: zone_of[parse_rack(server)] for server in servers}
+        zone_of |= {client: zones[cluster.compute_client_zone(number)] for number, client in enumerate(clients)}
     return Places(
         racks=(*racks, CLIENT_RACK),
         power_domains=tuple(f"p{domain}" for domain in range(cluster.power_domain_count)),
         machines=machines,
-        disks=tuple([name + end for name, kind in kinds.items() for end in _disk_suffixes(kind.machine.disk_count)]),
+        disks=tuple([name + end for name, kind in kinds.items() for end in _list_disk_suffixes(kind.machine.disk_count)]),
         kind_of={name: kind.name for name, kind in kinds.items() if kind.name},
         switches=switches,
         links=links,
@@ -144,9 +144,11 @@ class _PlannedMachine:
 
 
 @lru_cache(maxsize=8)
-def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+def _list_network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """The names of switches and links, from the topology itself."""
     racks = {rack: index for index, rack in enumerate((*cluster.rack_names, CLIENT_RACK))}
-    planned = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
+    planned = [
+        _PlannedMachine(name, index, racks[parse_rack(name)], parse_rack(name)) for index, name in enumerate(machines)
+    ]
     topology = Topology(cluster, planned, Links())
     return tuple(topology.switches), tuple(topology.pairs)

@@ -20,7 +20,7 @@ from feitian_sim.kernel import (
     IntervalDistribution,
     Stream,
     StrictModel,
-    written,
+    mark_as_text,
 )
 from feitian_sim.kernel.fault_traits import FaultTraits
 from feitian_sim.kernel.settings.merge import OneValue
@@ -68,12 +68,12 @@ class When(StrictModel, OneValue):
         default=None, ge=1, description="With every: how often it fires at most (count). Default: no limit."
     )
     delay: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Time from the occurrence to the injection. Default 0s: as soon as the current step is over.",
     )
 
     @model_validator(mode="after")
-    def _one_occurrence(self) -> When:
+    def _check_occurrence(self) -> When:
         if sum(name is not None for name in (self.fact, self.message, self.reply)) != 1:
             raise ValueError("exactly one of fact, message, reply says what to wait for: {fact: rds.standby_left}")
         if self.caller is not None and self.fact is not None:
@@ -166,13 +166,13 @@ class Target(StrictModel, OneValue):
 
     @model_validator(mode="before")
     @classmethod
-    def _one_by_default(cls, data: Any) -> Any:
+    def _apply_default_mode(cls, data: Any) -> Any:
         if isinstance(data, dict) and (data.get("follower") or data.get("party")) and data.get("mode") is None:
             return {**data, "mode": "one"}
         return data
 
     @model_validator(mode="after")
-    def _value_fits_mode(self) -> Target:
+    def _check_value_fits_mode(self) -> Target:
         if self.mode in ("fixed", "percent") and self.value is None:
             raise ValueError(f"mode: {self.mode} needs a value: {'3' if self.mode == 'fixed' else '5%'}")
         if self.mode not in ("fixed", "percent") and self.value is not None:
@@ -219,16 +219,18 @@ class Fault(StrictModel):
         "redraws. Default false: each target fails by itself.",
     )
     age: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="distribution: how long each target has been in service without a failure when the fault starts; "
         "its successors are new. Default 0s.",
     )
-    start: Duration = Field(default=written("0s"), description="every, rate, distribution, when: not before. Default 0s.")
+    start: Duration = Field(
+        default=mark_as_text("0s"), description="every, rate, distribution, when: not before. Default 0s."
+    )
     until: Duration | None = Field(
         default=None, description="every, rate, distribution, when: no injection after this time. Default: the end."
     )
     jitter: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="at, every: each injection is delayed by a uniform draw up to this. Default 0s.",
     )
 
@@ -241,7 +243,7 @@ class Fault(StrictModel):
             cls.traits = FaultTraits()
 
     @model_validator(mode="after")
-    def _one_trigger(self) -> Fault:
+    def _check_trigger(self) -> Fault:
         allowed = [name for name in _TRIGGERS if name in type(self).model_fields]
         given = [name for name in allowed if getattr(self, name) is not None]
         if len(given) != 1:
@@ -313,7 +315,7 @@ class Fault(StrictModel):
         """Draw the randomised options for one injection on ``target``; return them by name (:mod:`.severity`)."""
         drawn = ((name, getattr(self, name)) for name in type(self).model_fields)
         return {
-            name: value.at(streams(target, f"severity {name}").uniform())
+            name: value.interpolate(streams(target, f"severity {name}").uniform())
             for name, value in drawn
             if isinstance(value, Between)
         }

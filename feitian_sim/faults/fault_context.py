@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from math import prod
 
-from feitian_sim.faults.cluster_names import Places, places
+from feitian_sim.faults.cluster_names import Places, build_places
 from feitian_sim.faults.facts import FaultMissed
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.overlapping_faults import Holds, Stack
@@ -76,7 +76,7 @@ class FaultContext:
     finish: Callable[[], None] = noop
 
     def __post_init__(self) -> None:
-        self._places = places(self.datacenter.config, {})
+        self._places = build_places(self.datacenter.config, {})
 
     def places(self) -> Places:
         """Return the names of all cluster parts, with the current assignment of roles to machines."""
@@ -165,4 +165,4 @@ class FaultContext:
 
     def slow_factor(self, name: str) -> float:
         """Return the combined slowdown factor of all faults on ``name``: 1.0 if there are none, at most 10^12."""
-        return min(prod(self.slow_factors.of(name), start=1.0), _MAX_SLOW_FACTOR)
+        return min(prod(self.slow_factors.list_values(name), start=1.0), _MAX_SLOW_FACTOR)

@@ -40,7 +40,7 @@ class Injection:
         # Of each pair of machines: whether a burst of losses is on.
         self._bursts: dict[str, bool] = {}
 
-    def effect(self, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, pair: str, number: int) -> Effect | None:
         """Return the effect on message ``number`` of a machine pair; called once per message on the link."""
         return self._effect_on(self, pair, number)
 
@@ -112,7 +112,7 @@ class FaultyMessages:
 
         return end
 
-    def outcome(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
+    def choose_fault(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
         """See :class:`feitian_sim.hardware.network.message_faults.MessageInjector`."""
         sender, other = source.name, target.name
         key = sender, other
@@ -142,7 +142,7 @@ class FaultyMessages:
         effects: list[Effect] = []
         for link in path:
             for injection in self._injections.get(link, _NO_INJECTIONS).values():
-                effect = injection.effect(pair, number)
+                effect = injection.draw_effect(pair, number)
                 if effect is not None:
                     effects.append(effect)
         return effects

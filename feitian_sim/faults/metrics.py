@@ -12,16 +12,16 @@ _READ = "faults.trace_read"
 
 def _count_trace_facts(kind: str, tables: Tables) -> float:
     """Count the facts of ``kind`` that come from trace-driven faults."""
-    traced = sorted({str(name) for name in tables.column(_READ, "fault")})
-    return float(np.sum(np.isin(tables.column(kind, "fault").astype(str), traced)))
+    traced = sorted({str(name) for name in tables.read_column(_READ, "fault")})
+    return float(np.sum(np.isin(tables.read_column(kind, "fault").astype(str), traced)))
 
 
-def ineffective_faults(tables: Tables) -> list[Diagnostic]:
+def warn_of_ineffective_faults(tables: Tables) -> list[Diagnostic]:
     """Return a warning for each fault that was injected and never had an effect, with its first reason."""
-    started = dict.fromkeys(tables.column("faults.started", "fault").tolist())
-    columns = (tables.column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
+    started = dict.fromkeys(tables.read_column("faults.started", "fault").tolist())
+    columns = (tables.read_column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
     first = {fault: (target, reason) for fault, target, reason in zip(*columns, strict=True) if fault not in started}
-    missed = (tables.column("faults.missed", name).tolist() for name in ("fault", "target", "reason"))
+    missed = (tables.read_column("faults.missed", name).tolist() for name in ("fault", "target", "reason"))
     first |= {fault: (target, reason) for fault, target, reason in zip(*missed, strict=True)}
     return [
         create_warning(
@@ -39,7 +39,7 @@ def _advise_on_trigger(tables: Tables, target: str, reason: str) -> str:
         return ". Clients are never a party: for a message that a client sends, `party: peer` is the server that gets it"
     if target == "the peer":
         return ". Clients are never a party: for a reply to a client, `party: emitter` is the server that sends it"
-    if reason.startswith("it never fired") and np.any(tables.column(target, "time_s") == 0):
+    if reason.startswith("it never fired") and np.any(tables.read_column(target, "time_s") == 0):
         return ". Start-up facts at time 0 do not count: they are emitted before the faults are installed"
     return ""
 

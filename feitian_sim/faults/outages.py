@@ -6,9 +6,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from feitian_sim.faults.cluster_names import Places, machine_of, rack_of
+from feitian_sim.faults.cluster_names import Places, parse_machine, parse_rack
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import amount, candidates, members_of
+from feitian_sim.faults.targets import count_selected, list_candidates, list_matching_machines
 
 
 class _Reach(NamedTuple):
@@ -29,7 +29,7 @@ def can_lose_domain(events: Iterable[Any], where: Places, level: str, role: str)
     reaches.sort(key=lambda reach: len(set(reach.target_of.values())) - reach.at_once)
     domains = defaultdict(list)
     for machine in where.roles.get(role, ()):
-        if level not in ("rack", "power_domain") or rack_of(machine) not in where.unknown_racks:
+        if level not in ("rack", "power_domain") or parse_rack(machine) not in where.unknown_racks:
             domains[_find_domain(machine, level, where)].append(machine)
     return any(_can_cover(machines, reaches) for machines in domains.values())
 
@@ -43,7 +43,7 @@ def _can_cover(machines: Sequence[str], reaches: Iterable[_Reach]) -> bool:
 
 
 def _find_domain(machine: str, level: str, where: Places) -> str:
-    rack = rack_of(machine)
+    rack = parse_rack(machine)
     if level == "zone":
         return where.zone_of.get(rack, "")
     if level == "power_domain":
@@ -54,18 +54,20 @@ def _find_domain(machine: str, level: str, where: Places) -> str:
 def _find_reach(event: Any, where: Places) -> _Reach:
     target = getattr(event, "target", None) or Target(mode="all")
     if groups := getattr(event, "groups", None):
-        return _Reach({machine: "" for group in groups for name in group for machine in members_of(name, where)}, 1)
-    names = candidates(target, event.unit, where)
+        return _Reach(
+            {machine: "" for group in groups for name in group for machine in list_matching_machines(name, where)}, 1
+        )
+    names = list_candidates(target, event.unit, where)
     if event.unit == "groups":
         # Any machine can be on the smaller side, also beside a leader.
         names = names if event.split == "one" else where.servers
         return _Reach({name: name for name in names}, {"one": 1, "link": 0}.get(event.split, len(names)))
-    at_once = len(names) if target.mode in (None, "all") else amount(target, len(names))
+    at_once = len(names) if target.mode in (None, "all") else count_selected(target, len(names))
     if getattr(event, "trigger", "at") in ("rate", "distribution") and not event.correlated:
         at_once = 1
     if event.unit == "disk":
-        matched = Counter(map(machine_of, names))
-        disks = Counter(map(machine_of, where.disks))
+        matched = Counter(map(parse_machine, names))
+        disks = Counter(map(parse_machine, where.disks))
         whole = {machine: count for machine, count in matched.items() if count == disks[machine] <= at_once}
         return _Reach({machine: machine for machine in whole}, at_once // min(whole.values(), default=1))
     # A switch or a link is named after the machine, rack or zone that it connects.
@@ -73,7 +75,7 @@ def _find_reach(event: Any, where: Places) -> _Reach:
     drawn_level = {"zone": "zone", "power-domain": "power_domain"}.get(getattr(event, "by", ""))
     target_of = {}
     for machine in where.servers:
-        for part in (machine, rack_of(machine), where.zone_of.get(machine, "")):
+        for part in (machine, parse_rack(machine), where.zone_of.get(machine, "")):
             if part in parts:
                 target_of[machine] = _find_domain(machine, drawn_level, where) if drawn_level else part
     return _Reach(target_of, at_once)

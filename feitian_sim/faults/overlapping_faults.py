@@ -56,6 +56,6 @@ class Stack(Generic[V]):
 
         return end
 
-    def of(self, name: str) -> tuple[V, ...]:
+    def list_values(self, name: str) -> tuple[V, ...]:
         """Return the active values for ``name``, oldest first."""
         return tuple(self._values.get(name, {}).values())

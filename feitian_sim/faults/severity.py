@@ -26,10 +26,10 @@ class Between:
     low: float
     high: float
 
-    def at(self, uniform: float) -> float:
+    def interpolate(self, uniform: float) -> float:
         """Map a uniform draw to a log-uniform value between the bounds; an integer if the bounds are integers."""
-        found = self.low * portable_math.power(self.high / self.low, uniform)
-        return int(found) if isinstance(self.low, int) else min(found, self.high)
+        value = self.low * portable_math.power(self.high / self.low, uniform)
+        return int(value) if isinstance(self.low, int) else min(value, self.high)
 
 
 class _Drawn:
@@ -81,6 +81,6 @@ def format_severity(fault: BaseModel) -> list[str]:
     return phrases
 
 
-def highest(value: float) -> float:
+def get_upper_bound(value: float) -> float:
     """Return the upper bound if ``value`` is a ``Between`` range, otherwise ``value`` itself."""
     return value.high if isinstance(value, Between) else value

@@ -14,7 +14,7 @@ from difflib import get_close_matches
 from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING
 
-from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
+from feitian_sim.faults.cluster_names import Places, build_places, parse_machine, parse_rack
 from feitian_sim.hardware.config import FILL_IN_RACKS, ClusterConfig
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import pluralize
@@ -54,10 +54,10 @@ def check_target(fault: Fault, cluster: ClusterConfig, roles: Mapping[str, Seque
 
     ``roles`` maps each role to the names of the machines that run it.
     """
-    return target_problems(fault, places(cluster, roles))
+    return list_target_problems(fault, build_places(cluster, roles))
 
 
-def target_problems(fault: Fault, where: Places) -> list[str]:
+def list_target_problems(fault: Fault, where: Places) -> list[str]:
     """As :func:`check_target`, for callers that check many faults against one cluster."""
     # Operations have targets too, and no other problems.
     own = getattr(fault, "problems", None)
@@ -74,27 +74,27 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
         no_disks = fault.unit == "disk" and not where.disks
         return ["the machines of this cluster have no disks: set cluster.machine.disks"] if no_disks else []
     if target.role is not None and target.role in where.guest_roles:
-        return _key_problems(fault, target) or _guest_problems(fault, target, target.role, where)
+        return _list_key_problems(fault, target) or _list_guest_problems(fault, target, target.role, where)
     if target.database is not None:
         return ["target.database needs the role rds.primary, rds.standby or rds.replica in a fault's target.role"]
-    problems = _key_problems(fault, target) or _name_problems(target, where)
+    problems = _list_key_problems(fault, target) or _name_problems(target, where)
     unit = _get_target_unit(fault)
     if problems:
         return problems
-    names = candidates(target, unit, where)
-    return _rack_problems(target, unit, names, where) or _count_problems(fault, target, names)
+    names = list_candidates(target, unit, where)
+    return _list_rack_problems(target, unit, names, where) or _count_problems(fault, target, names)
 
 
-def _rack_problems(target: Target, unit: Unit, names: tuple[str, ...], where: Places) -> list[str]:
+def _list_rack_problems(target: Target, unit: Unit, names: tuple[str, ...], where: Places) -> list[str]:
     """Reject a target that selects its ``names`` by a rack that is unknown, or that is a part of such a rack."""
     if unit not in ("rack", "switch") and target.rack is None and target.power_domain is None:
         names = tuple(name for name in names if unit == "link" and name.endswith("/uplink"))
-    racks = [rack_of(name) for name in names if rack_of(name) in where.unknown_racks]
+    racks = [parse_rack(name) for name in names if parse_rack(name) in where.unknown_racks]
     return [_describe_unknown_rack(racks[0], where)] if racks else []
 
 
 def _describe_unknown_rack(rack: str, where: Places) -> str:
-    (machine,) = where.shorten([machine for machine in where.machines if rack_of(machine) == rack])
+    (machine,) = where.shorten([machine for machine in where.machines if parse_rack(machine) == rack])
     return f"the target includes the rack of the machine {machine}, which is unknown: {FILL_IN_RACKS}, or target machines"
 
 
@@ -103,7 +103,7 @@ def _get_target_unit(fault: Fault) -> Unit:
     return "zone" if getattr(fault, "by", None) == "zone" else fault.unit
 
 
-def candidates(target: Target, unit: Unit, where: Places, leader: str | None = None) -> tuple[str, ...]:
+def list_candidates(target: Target, unit: Unit, where: Places, leader: str | None = None) -> tuple[str, ...]:
     """Return the names that match all conditions of ``target``; ``leader`` is the leader's machine, if known."""
     if unit == "rack":
         # The rack of the clients stands for many places and is in no power domain.
@@ -119,7 +119,7 @@ def candidates(target: Target, unit: Unit, where: Places, leader: str | None = N
     machines = dict.fromkeys(name for name in where.machines if _machine_fits(target, name, where, leader))
     if unit == "disk":
         return tuple(
-            disk for disk in where.disks if machine_of(disk) in machines and _matches_name(target.disk, disk, where)
+            disk for disk in where.disks if parse_machine(disk) in machines and _matches_name(target.disk, disk, where)
         )
     return tuple(machines)
 
@@ -129,12 +129,12 @@ def select(target: Target | None, names: tuple[str, ...], stream: Stream) -> tup
     mode = target.mode if target is not None else "all"
     if mode in (None, "all") or len(names) <= 1:
         return names
-    count = amount(target, len(names)) if target is not None else len(names)
+    count = count_selected(target, len(names)) if target is not None else len(names)
     chosen = sorted(stream.permutation(len(names)).tolist()[:count])
     return tuple(names[position] for position in chosen)
 
 
-def amount(target: Target, available: int) -> int:
+def count_selected(target: Target, available: int) -> int:
     """Return how many of ``available`` matches a target selects if its mode is ``one``, ``fixed`` or ``percent``."""
     if target.mode == "one" or target.value is None:
         return 1
@@ -177,16 +177,20 @@ def _machine_fits(target: Target, machine: str, where: Places, leader: str | Non
         return False
     if not _in_zone(target, machine, where):
         return False
-    return _rack_fits(target, rack_of(machine), where) and _matches_name(target.machine, machine, where)
+    return _rack_fits(target, parse_rack(machine), where) and _matches_name(target.machine, machine, where)
 
 
 def _holds_lease(machine: str, role: str, where: Places, leader: str | None) -> bool:
     # Before the run there is no leader: the first machine of the role stands for it.
-    return machine == (where.first_of(role) if leader is None else leader)
+    return machine == (where.find_first_machine(role) if leader is None else leader)
 
 
 def _switch_fits(target: Target, switch: str, where: Places) -> bool:
-    return _any(target.switch, switch) and _any(target.rack, rack_of(switch)) and _in_zone(target, rack_of(switch), where)
+    return (
+        _any(target.switch, switch)
+        and _any(target.rack, parse_rack(switch))
+        and _in_zone(target, parse_rack(switch), where)
+    )
 
 
 def _link_fits(target: Target, link: str, where: Places, leader: str | None) -> bool:
@@ -204,7 +208,7 @@ def _list_links(target: Target, where: Places, leader: str | None) -> tuple[str,
         return tuple(name for name in where.links if _link_fits(target, name, where, leader))
     if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader", "follower", "party")):
         if target.rack is None:
-            return tuple(f"{zone}/uplink" for zone in candidates(target, "zone", where))
+            return tuple(f"{zone}/uplink" for zone in list_candidates(target, "zone", where))
         return tuple(
             f"{rack}/uplink" for rack in where.racks if _any(target.rack, rack) and _in_zone(target, rack, where)
         )
@@ -215,7 +219,7 @@ def _list_links(target: Target, where: Places, leader: str | None) -> tuple[str,
 # --- problems -------------------------------------------------------------------------------------
 
 
-def _key_problems(fault: Fault, target: Target) -> list[str]:
+def _list_key_problems(fault: Fault, target: Target) -> list[str]:
     allowed = _KEYS[_get_target_unit(fault)]
     given = [key for key in _ALL_KEYS if getattr(target, key) is not None]
     kind = getattr(fault, "kind", type(fault).__name__)
@@ -244,7 +248,7 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
     )
 
 
-def _guest_problems(fault: Fault, target: Target, role: str, where: Places) -> list[str]:
+def _list_guest_problems(fault: Fault, target: Target, role: str, where: Places) -> list[str]:
     """Check a target whose processes are in VMs, which may be placed on any server."""
     databases = where.guest_roles[role]
     members = tuple(f"{role} of {database}" for database in databases if target.database in (None, database))
@@ -257,7 +261,7 @@ def _guest_problems(fault: Fault, target: Target, role: str, where: Places) -> l
     if fault.trigger in ("rate", "distribution") and not fault.correlated:
         return [f"the members with the role {role} change during the run: add correlated: true, to choose at each fault"]
     where = replace(where, roles={**where.roles, role: dict.fromkeys(where.servers)})
-    names = candidates(target, fault.unit, where)
+    names = list_candidates(target, fault.unit, where)
     is_narrowed = fault.unit == "disk" or len(names) < len(members)
     return _name_problems(target, where) or _count_problems(fault, target, names if is_narrowed else members)
 
@@ -333,10 +337,10 @@ def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> lis
     return []
 
 
-def members_of(name: str, where: Places) -> tuple[str, ...]:
+def list_matching_machines(name: str, where: Places) -> tuple[str, ...]:
     """Return the machines that match ``name``, which is a zone, a rack, a machine or a pattern."""
     if name in where.zones:
         return tuple(machine for machine in where.machines if where.zone_of[machine] == name)
     return tuple(
-        machine for machine in where.machines if where.is_called(machine, name) or fnmatchcase(rack_of(machine), name)
+        machine for machine in where.machines if where.is_called(machine, name) or fnmatchcase(parse_rack(machine), name)
     )

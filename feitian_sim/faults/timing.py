@@ -31,10 +31,10 @@ def find_injection_time_ns(fault: Fault, number: int, streams: Streams) -> int |
         planned_ns = None
     if planned_ns is None or (fault.until is not None and planned_ns > fault.until):
         return None
-    return planned_ns + _jitter_ns(fault, streams)
+    return planned_ns + _draw_jitter_ns(fault, streams)
 
 
-def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: float | None = None) -> int:
+def draw_time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: float | None = None) -> int:
     """Sample the time in service until ``target`` next fails. Consumes one random number.
 
     ``survived`` is the fraction of the lifetime distribution that a target of the fault's ``age`` has already outlived.
@@ -57,5 +57,5 @@ def draw_duration_ns(duration: DurationDistribution | None, target: str, streams
     return min(duration.sample(streams(target, "duration")), NEVER_NS)
 
 
-def _jitter_ns(fault: Fault, streams: Streams) -> int:
+def _draw_jitter_ns(fault: Fault, streams: Streams) -> int:
     return int(streams("", "jitter").uniform() * fault.jitter) if fault.jitter else 0

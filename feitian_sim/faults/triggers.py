@@ -18,7 +18,7 @@ from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import Fact, FactBus, Owner, noop
 from feitian_sim.kuafu.facts import MessageReceived, ReplySent
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 
 _PACKAGE = Path(__file__).parents[1]
 #: The attributes through which the objects of a server refer to their process.
@@ -47,7 +47,7 @@ def watch(facts: FactBus, when: When, daemons: Sequence[Daemon], occurred: Calla
     """Call ``occurred(fact)`` at each occurrence of what ``when`` waits for."""
 
     def on_message(_: int, fact: MessageReceived | ReplySent) -> None:
-        if method_name(fact.payload_class) == when.name and has_role(caller_of(fact), when.caller, daemons):
+        if format_method_name(fact.payload_class) == when.name and has_role(get_caller(fact), when.caller, daemons):
             occurred(fact)
 
     if when.fact is not None:
@@ -56,7 +56,7 @@ def watch(facts: FactBus, when: When, daemons: Sequence[Daemon], occurred: Calla
         facts.subscribe(MESSAGE_FACTS[when.key], on_message)
 
 
-def caller_of(fact: MessageReceived | ReplySent) -> Owner:
+def get_caller(fact: MessageReceived | ReplySent) -> Owner:
     """Return the process that sent the request."""
     return fact.sender if isinstance(fact, MessageReceived) else fact.receiver
 
@@ -69,8 +69,8 @@ def has_role(owner: Owner, role: str | None, daemons: Sequence[Daemon]) -> bool:
 def find_parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:
     """Return the ``emitter`` or the ``peer`` parties of a fact. Call it only while the fact is being published."""
     if isinstance(fact, MessageReceived | ReplySent):
-        return _first_process(iter([fact.sender if party == "emitter" else fact.receiver]), daemons)
-    emitter = _first_process(_iterate_running_owners(), daemons)
+        return _find_first_process(iter([fact.sender if party == "emitter" else fact.receiver]), daemons)
+    emitter = _find_first_process(_iterate_running_owners(), daemons)
     if emitter and party == "emitter":
         return emitter
     # Machines are named alone (r0/m1), with a process (role@r0/m1), a part (r0/m1/d0) or a port (tcp://r0/m1:80).
@@ -87,21 +87,21 @@ def _iterate_running_owners() -> Iterator[Owner]:
     frame = inspect.currentframe()
     while frame is not None:
         if frame.f_code.co_varnames[:1] == ("self",):
-            yield from _owners_of(frame.f_locals.get("self"), 2)
+            yield from _list_owners(frame.f_locals.get("self"), 2)
         frame = frame.f_back
 
 
-def _owners_of(part: Any, depth: int) -> Iterator[Owner]:
+def _list_owners(part: Any, depth: int) -> Iterator[Owner]:
     if isinstance(part, Owner):
         yield part
     elif depth and part is not None:
         for name in _TO_OWNER:
             # A property may assert that its process runs.
             if not isinstance(getattr(type(part), name, None), property):
-                yield from _owners_of(getattr(part, name, None), depth - 1)
+                yield from _list_owners(getattr(part, name, None), depth - 1)
 
 
-def _first_process(owners: Iterator[Owner], daemons: Sequence[Daemon]) -> list[Party]:
+def _find_first_process(owners: Iterator[Owner], daemons: Sequence[Daemon]) -> list[Party]:
     for owner in owners:
         for daemon in daemons:
             if daemon.hosts(owner):

@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from feitian_sim.faults.cluster_names import machine_of, process_name
+from feitian_sim.faults.cluster_names import parse_machine, process_name
 from feitian_sim.faults.facts import (
     FaultAbsorbed,
     FaultEnded,
@@ -23,8 +23,8 @@ from feitian_sim.faults.fault_context import ApplicationFinders, FaultContext, G
 from feitian_sim.faults.kinds.messages import MessageFault
 from feitian_sim.faults.kinds.processes import expect_children
 from feitian_sim.faults.message_injector import FaultyMessages
-from feitian_sim.faults.targets import candidates
-from feitian_sim.faults.timing import draw_duration_ns, find_injection_time_ns, time_in_service_ns
+from feitian_sim.faults.targets import list_candidates
+from feitian_sim.faults.timing import draw_duration_ns, draw_time_in_service_ns, find_injection_time_ns
 from feitian_sim.faults.traces.replay import TraceInjection, read_trace
 from feitian_sim.faults.triggers import Party, find_parties, watch
 from feitian_sim.hardware import Daemon, DataCenter
@@ -70,7 +70,7 @@ def install(
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.install_injector(injector, -1)
-        for from_ns, until_ns in _explicit_spans(faults, explicit_until_ns, margin_ns):
+        for from_ns, until_ns in _list_explicit_spans(faults, explicit_until_ns, margin_ns):
             if from_ns:
                 sim.call_at(from_ns, _end_elision, datacenter, injector, until_ns)
             else:
@@ -88,7 +88,7 @@ def install(
     return installed
 
 
-def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
+def _list_explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
     """Return the time spans in which every message must be simulated, even predictable heartbeats."""
     # Where there is an injector, it also applies the faults that affect all messages of a link.
     spans = [_find_explicit_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
@@ -154,20 +154,20 @@ class InstalledFault:
             case "message":
                 # It takes effect when the message is sent, and emits its facts then.
                 self._context.injecting = self.id
-                self._fault.inject(self._context, "", self._streams)
+                self._fault.inject(self._context, "", self._get_stream)
             case _:
                 lifetime, age_ns = self._fault.distribution, self._fault.age
                 survived = lifetime.share_below(age_ns) if lifetime is not None and age_ns else None
                 for target in ("",) if self._fault.correlated else self._create_clocks():
                     self._schedule_next(target, self._fault.start, survived)
 
-    def _streams(self, entity: str, purpose: str) -> Stream:
+    def _get_stream(self, entity: str, purpose: str) -> Stream:
         return self._sim.stream(f"faults.{self._key}", entity, purpose)
 
     # --- when -------------------------------------------------------------------------------------
 
     def _schedule_fixed(self, number: int) -> None:
-        time_ns = find_injection_time_ns(self._fault, number, self._streams)
+        time_ns = find_injection_time_ns(self._fault, number, self._get_stream)
         if time_ns is not None:
             self._sim.call_at(time_ns, self._inject_fixed, number)
 
@@ -177,7 +177,7 @@ class InstalledFault:
             self._inject(target, None)
 
     def _schedule_next(self, target: str, from_ns: int, survived: float | None = None) -> None:
-        time_ns = from_ns + time_in_service_ns(self._fault, target, self._streams, survived)
+        time_ns = from_ns + draw_time_in_service_ns(self._fault, target, self._get_stream, survived)
         if self._fault.until is None or time_ns <= self._fault.until:
             self._sim.call_at(time_ns, self._inject_in_service if target else self._inject_correlated, target)
 
@@ -192,8 +192,8 @@ class InstalledFault:
         if target is None or not target.is_dynamic:
             return self._select_targets()
         where = self._context.places()
-        names = candidates(target, self._fault.unit, where)
-        count = len(self._fault.injection_targets(names, where, self._streams("", "clocks")))
+        names = list_candidates(target, self._fault.unit, where)
+        count = len(self._fault.injection_targets(names, where, self._get_stream("", "clocks")))
         self._clocks = dict.fromkeys(map(str, range(max(1, count))))
         return tuple(self._clocks)
 
@@ -252,10 +252,10 @@ class InstalledFault:
         ends = self._fault.lasting is not None or self._fault.finishes
         for target in self._select_targets(found):
             self._under_way += ends
-            self._inject(target, None, self._one_over if ends else None)
-        self._one_over()
+            self._inject(target, None, self._on_injection_ended if ends else None)
+        self._on_injection_ended()
 
-    def _one_over(self) -> None:
+    def _on_injection_ended(self) -> None:
         self._under_way -= 1
 
     def _report_if_unfired(self, when: When) -> None:
@@ -281,7 +281,7 @@ class InstalledFault:
                 hosts_now = dict.fromkeys(guest.machine.name for guest in guests)
                 where = replace(where, roles={**where.roles, target.role: hosts_now})
         if self._matched is None or self._matched[0] != (where.roles, leader):
-            names = where.servers if target is None else candidates(target, fault.unit, where, leader)
+            names = where.servers if target is None else list_candidates(target, fault.unit, where, leader)
             self._matched = (where.roles, leader), names
         names = self._matched[1]
         if target is not None and target.role is not None and guests is not None and not names:
@@ -317,7 +317,7 @@ class InstalledFault:
         if target is not None and target.application is not None:
             running = context.find_applications(target.role)
             hosts = running.get(target.application, ())
-            names = tuple(name for name in names if (machine_of(name) if fault.unit == "disk" else name) in hosts)
+            names = tuple(name for name in names if (parse_machine(name) if fault.unit == "disk" else name) in hosts)
             if not names:
                 others = ", ".join(sorted(running)[:8]) or "none"
                 reason = f"no matching machine runs a worker of it (applications with workers: {others})"
@@ -325,14 +325,14 @@ class InstalledFault:
                 return ()
         if guests is not None and fault.unit == "role":
             names = tuple(guest.name for guest in guests if guest.machine.name in names)
-        return fault.injection_targets(fault.with_peers(names, context), where, self._streams("", "target"))
+        return fault.injection_targets(fault.with_peers(names, context), where, self._get_stream("", "target"))
 
     # --- what -------------------------------------------------------------------------------------
 
     def _inject(self, target: str, duration_ns: int | None, then: Callable[[], None] | None = None) -> None:
         """Inject the fault; ``then`` is called when the target is in service again."""
-        lasting = draw_duration_ns(self._fault.lasting, target, self._streams)
-        severity = self._fault.severity(target, self._streams)
+        lasting = draw_duration_ns(self._fault.lasting, target, self._get_stream)
+        severity = self._fault.severity(target, self._get_stream)
         fault = self._fault.model_copy(update=severity) if severity else self._fault
         reason = fault.absorbs(self._context, target)
         if reason:
@@ -358,7 +358,7 @@ class InstalledFault:
                 self._end(target, undo, then)
 
         self._context.finish = end
-        undo = fault.inject(self._context, target, self._streams)
+        undo = fault.inject(self._context, target, self._get_stream)
         if undo is None:
             end()
         elif held_ns is not None:

@@ -18,7 +18,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import retry_setup
-from feitian_sim.runtime.service_error import CAPABILITY_EXPIRED, ServiceError, denial_code
+from feitian_sim.runtime.service_error import CAPABILITY_EXPIRED, ServiceError, choose_denial_code
 
 #: Gets the answer of the FuxiMaster, or the reason for a rejection.
 Done = Callable[[Any], object]
@@ -77,7 +77,7 @@ class FuxiClient:
         """Stop an application."""
         self._request(Stop(app, self._endpoint.create_token()), self._config.call, done)
 
-    def status(self, app: str, done: Done) -> None:
+    def fetch_status(self, app: str, done: Done) -> None:
         """Fetch an application's current state, and pass it to ``done`` as a ``Status``."""
         self._request(GetAppStatus(app), self._config.call, done)
 
@@ -94,7 +94,7 @@ class FuxiClient:
 
     def _request(self, message: object, deadline_ns: int, done: Done) -> None:
         def on_error(error: CallError) -> None:
-            if denial_code(error, error.kind) == CAPABILITY_EXPIRED:
+            if choose_denial_code(error, error.kind) == CAPABILITY_EXPIRED:
                 done(CapabilityExpired(error.text))
             elif error.kind in _REJECTED:
                 done(Denied(error.text))
@@ -106,4 +106,4 @@ class FuxiClient:
         if self._finder.is_resolved:
             self._finder.call(message, deadline_ns, done, on_error)
         else:
-            self._finder.at_next_move(partial(self._request, message, deadline_ns, done))
+            self._finder.notify_on_leader_change(partial(self._request, message, deadline_ns, done))

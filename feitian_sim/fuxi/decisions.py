@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.decisions import Action, iterate_facts
@@ -22,7 +22,7 @@ _ACTIONS = {
 def describe_decisions(tables: Tables) -> Iterator[Action]:
     """Yield an action for each reason for which workers were revoked, and one about disabled machines."""
     for reason, action in _ACTIONS.items():
-        revoked = rows(tables.columns("fuxi.units_revoked"), reason=reason)
+        revoked = select_rows(tables.columns("fuxi.units_revoked"), reason=reason)
         if not revoked or not len(revoked["app"]):
             continue
         by_app: Counter[str] = Counter()

@@ -9,7 +9,7 @@ from feitian_sim.fuxi.metrics import list_warnings
 from feitian_sim.fuxi.service.metrics import find_degraded
 from feitian_sim.fuxi.stalls import find_stalls
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations, select_names
 from feitian_sim.runtime.measured_run import MeasuredRun
@@ -28,7 +28,7 @@ def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
 
 def _diagnose_compute_times(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield a note if tasks state no compute time. In a trace, a time of 0 is a measurement."""
-    phases = rows(run.tables.columns("fuxi.task_phases"), has_compute_time=False)
+    phases = select_rows(run.tables.columns("fuxi.task_phases"), has_compute_time=False)
     if not len(phases.get("job", ())):
         return
     templates = run.tables.lookup("fuxi.job_sent", "job", "template")

@@ -25,8 +25,8 @@ from feitian_sim.fuxi.resources import (
     Vector,
     count_slots,
     fits,
+    format_gpu_resource,
     format_gpus,
-    gpu_of,
 )
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.fuxi.service.description import HotspotConfig
@@ -37,113 +37,120 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, find_nearest
-from feitian_sim.runtime.option_lint import Rule, ineffective_keys
+from feitian_sim.runtime.option_lint import Rule, check_ineffective_keys
 
 
 @runtime_checkable
 class RunsWorkers(Protocol):
     """The scenario section of a service that gets its workers from Fuxi."""
 
-    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+    def get_worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """Return the key path of a worker's resources within this section, and the amounts by name."""
 
 
-def fuxi_is_possible(scenario: LintContext) -> Iterator[Problem]:
+def check_fuxi_feasible(scenario: LintContext) -> Iterator[Problem]:
     """Check that machines offer resources, and that the FuxiMasters and an application master fit."""
-    fuxi, cluster = scenario.config(FuxiConfig), scenario.cluster
+    fuxi, cluster = scenario.find_config(FuxiConfig), scenario.cluster
     if fuxi is None or not scenario.is_valid(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
         return
-    fuxi = fuxi.in_cluster(cluster)
+    fuxi = fuxi.adapt_to_cluster(cluster)
     if fuxi.masters > cluster.server_count and not fuxi.is_batched:
         message = f"{fuxi.masters} FuxiMasters need as many machines; the cluster has {cluster.server_count}"
-        yield scenario.problem(("fuxi", "masters"), f"{message}: lower fuxi.masters")
-    reserved, offered = fuxi.resources, offers(fuxi, cluster)
+        yield scenario.create_problem(("fuxi", "masters"), f"{message}: lower fuxi.masters")
+    reserved, offered = fuxi.resources, list_offers(fuxi, cluster)
     cores, memory = (max(getattr(kind.machine, key) for kind in cluster.kinds) for key in ("cores", "memory"))
     if reserved.reserved_cores >= cores:
         message = f"nothing is left to hand out: machines have {cores} cores"
-        yield scenario.problem(("fuxi", "resources", "reserved_cores"), message)
+        yield scenario.create_problem(("fuxi", "resources", "reserved_cores"), message)
     elif reserved.reserved_memory >= memory:
         message = f"nothing is left to hand out: machines have {format_rounded_size(memory)} of memory"
-        yield scenario.problem(("fuxi", "resources", "reserved_memory"), message)
+        yield scenario.create_problem(("fuxi", "resources", "reserved_memory"), message)
     elif not any(fits(fuxi.master_unit, there) for there, _ in offered):
         maximum = max(there for there, _ in offered)
         text = f"{maximum[0] / MILLICORES:g} cores and {format_rounded_size(maximum[1])}"
         message = f"no machine could run an application's master: each offers {text} beside what fuxi.resources reserves"
-        yield scenario.problem(("fuxi", "application_master"), message)
-    if fuxi.packages and scenario.config(PanguConfig) is None:
-        yield scenario.problem(("fuxi", "packages"), "packages are kept in the file system: add pangu:")
+        yield scenario.create_problem(("fuxi", "application_master"), message)
+    if fuxi.packages and scenario.find_config(PanguConfig) is None:
+        yield scenario.create_problem(("fuxi", "packages"), "packages are kept in the file system: add pangu:")
 
 
-def jobs_fit_a_machine(scenario: LintContext) -> Iterator[Problem]:
+def check_jobs_fit_a_machine(scenario: LintContext) -> Iterator[Problem]:
     """Check that a worker of each task and role in the scenario fits on some machine."""
-    fuxi, cluster = scenario.config(FuxiConfig), scenario.cluster
+    fuxi, cluster = scenario.find_config(FuxiConfig), scenario.cluster
     if fuxi is None or not scenario.is_valid(("fuxi",), ("cluster",), ("cluster", "machine")):
         return
-    fuxi = fuxi.in_cluster(cluster)
+    fuxi = fuxi.adapt_to_cluster(cluster)
     dimensions = fuxi.resources.dimensions
-    there = [capacity for capacity, _ in offers(fuxi, cluster)]
-    for path, load in scenario.items("load"):
+    capacities = [capacity for capacity, _ in list_offers(fuxi, cluster)]
+    for path, load in scenario.list_items("load"):
         for number, choice in enumerate(getattr(load, "jobs", ())):
-            for resource, message in _find_oversized(amounts_of_shape(choice.job), there, dimensions):
-                yield scenario.problem((*_place_of_job(scenario, (*path, "jobs", number)), resource), message)
+            for resource, message in _find_oversized(compute_benchmark_amounts(choice.job), capacities, dimensions):
+                yield scenario.create_problem((*_place_of_job(scenario, (*path, "jobs", number)), resource), message)
             for name, task in getattr(choice.job, "tasks", {}).items():
-                for resource, message in _find_oversized(task.resources.amounts(), there, dimensions):
+                for resource, message in _find_oversized(task.resources.compute_amounts(), capacities, dimensions):
                     where = _locate_task_resources(
                         scenario, (*path, "jobs", number), ("tasks", name, "resources", resource)
                     )
-                    yield scenario.problem(where, message)
+                    yield scenario.create_problem(where, message)
         for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
-            for resource, message in _find_oversized(role.resources.amounts(), there, dimensions):
-                yield scenario.problem((*path, "service", "roles", name, "resources", *_key_of(resource)), message)
+            for resource, message in _find_oversized(role.resources.compute_amounts(), capacities, dimensions):
+                yield scenario.create_problem(
+                    (*path, "service", "roles", name, "resources", *_locate_resource_key(resource)), message
+                )
 
 
-def gangs_fit(scenario: LintContext) -> Iterator[Problem]:
+def check_gangs_fit(scenario: LintContext) -> Iterator[Problem]:
     """Check that all instances of each gang fit into the cluster at once."""
-    fuxi = fuxi_in_cluster(scenario)
+    fuxi = resolve_fuxi_config(scenario)
     if fuxi is None or not has_valid_fuxi(scenario):
         return
-    dimensions, offered = fuxi.resources.dimensions, offers(fuxi, scenario.cluster)
-    for path, load in scenario.items("load"):
+    dimensions, offered = fuxi.resources.dimensions, list_offers(fuxi, scenario.cluster)
+    for path, load in scenario.list_items("load"):
         for number, choice in enumerate(getattr(load, "jobs", ())):
             for name, task in getattr(choice.job, "tasks", {}).items():
-                amounts, count = dimensions.with_known_models(task.resources.amounts()), task.instances or len(task.times)
+                amounts, count = (
+                    dimensions.with_known_models(task.resources.compute_amounts()),
+                    task.instances or len(task.times),
+                )
                 if not task.gang or any(resource not in dimensions.names for resource in amounts):
                     continue
-                if 0 < (room := count_slots(dimensions.vector(amounts), offered)) < count:
+                if 0 < (room := count_slots(dimensions.build_vector(amounts), offered)) < count:
                     message = f"a gang runs all its {count:,} instances at once, and the machines have room for {room:,}"
-                    yield scenario.problem((*_place_of_job(scenario, (*path, "jobs", number)), "tasks", name), message)
+                    yield scenario.create_problem(
+                        (*_place_of_job(scenario, (*path, "jobs", number)), "tasks", name), message
+                    )
 
 
-def service_workers(scenario: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
+def list_service_workers(scenario: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
     """The workers that services get from Fuxi: resource key path, service name, and resources per worker."""
-    for service, section in scenario.sections().items():
+    for service, section in scenario.get_sections().items():
         if isinstance(section, RunsWorkers):
-            path, amounts = section.worker_resources(scenario.cluster)
+            path, amounts = section.get_worker_resources(scenario.cluster)
             yield (service, *path), service, amounts
 
 
-def service_workers_fit_a_machine(scenario: LintContext) -> Iterator[Problem]:
+def check_service_workers_fit(scenario: LintContext) -> Iterator[Problem]:
     """Check that a worker of each service fits on some machine."""
-    fuxi, cluster = scenario.config(FuxiConfig), scenario.cluster
+    fuxi, cluster = scenario.find_config(FuxiConfig), scenario.cluster
     if fuxi is None or not scenario.is_valid(("fuxi",), ("cluster",)):
         return
-    fuxi = fuxi.in_cluster(cluster)
-    there = [capacity for capacity, _ in offers(fuxi, cluster)]
-    for path, service, amounts in service_workers(scenario):
-        for resource, message in _find_oversized(amounts, there, fuxi.resources.dimensions):
+    fuxi = fuxi.adapt_to_cluster(cluster)
+    capacities = [capacity for capacity, _ in list_offers(fuxi, cluster)]
+    for path, service, amounts in list_service_workers(scenario):
+        for resource, message in _find_oversized(amounts, capacities, fuxi.resources.dimensions):
             # The checks of OTS and ECS count the workers that have room, which covers the physical resources.
             if service == "odps" or resource not in fuxi.resources.dimensions.names:
-                yield scenario.problem((*path, *_key_of(resource)), message)
+                yield scenario.create_problem((*path, *_locate_resource_key(resource)), message)
 
 
-def amounts_of_shape(job: Any) -> dict[str, int]:
+def compute_benchmark_amounts(job: Any) -> dict[str, int]:
     """Return the per-worker resources of a benchmark job (wordcount, terasort, sort); empty for other jobs."""
     return {CPU: max(1, round(job.cpu * MILLICORES)), MEMORY: job.memory} if hasattr(job, "cpu") else {}
 
 
-def offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]:
-    """Return (capacity, machine count) for each machine kind. ``fuxi`` must come from ``in_cluster``."""
-    return [(fuxi.resources.capacity(kind.machine), kind.count) for kind in cluster.kinds]
+def list_offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]:
+    """Return (capacity, machine count) for each machine kind. ``fuxi`` must come from ``resolve_fuxi_config``."""
+    return [(fuxi.resources.compute_capacity(kind.machine), kind.count) for kind in cluster.kinds]
 
 
 def _find_oversized(
@@ -153,7 +160,7 @@ def _find_oversized(
     is_rejected = False
     requested = dimensions.with_known_models(requested)
     for resource, amount in requested.items():
-        if is_rejected and resource.startswith(gpu_of("")):
+        if is_rejected and resource.startswith(format_gpu_resource("")):
             # The shortage has already been reported for GPUs of any model.
             continue
         place = dimensions.names.index(resource) if resource in dimensions.names else -1
@@ -164,34 +171,34 @@ def _find_oversized(
         elif place < 0:
             is_rejected = True
             yield resource, f"there is no resource {resource!r}: see fuxi.resources.virtual"
-    if not is_rejected and not any(fits(dimensions.vector(requested), capacity) for capacity in there):
+    if not is_rejected and not any(fits(dimensions.build_vector(requested), capacity) for capacity in there):
         yield next(iter(requested)), "no kind of machine offers all that a worker needs, though each resource is on some"
 
 
-def sized_inputs_have_a_dataset(scenario: LintContext) -> Iterator[Problem]:
+def check_sized_inputs(scenario: LintContext) -> Iterator[Problem]:
     """Check that there is a dataset for each input that is stated by size alone."""
-    pangu = scenario.config(PanguConfig)
+    pangu = scenario.find_config(PanguConfig)
     if scenario.is_valid(("pangu",)) and (pangu is None or pangu.dataset is None):
-        for path, model in scenario.models():
+        for path, model in scenario.list_models():
             if isinstance(model, InputConfig) and not model.files:
-                yield scenario.problem(
+                yield scenario.create_problem(
                     path, "an input without files reads the dataset, but there is none: add pangu.dataset"
                 )
 
 
-def packages_are_somewhere(scenario: LintContext) -> Iterator[Problem]:
+def check_packages_exist(scenario: LintContext) -> Iterator[Problem]:
     """Check that each package that workers need is declared in the cell or is a Pangu file path."""
-    fuxi = scenario.config(FuxiConfig)
+    fuxi = scenario.find_config(FuxiConfig)
     if fuxi is None or not scenario.is_valid(("fuxi",), ("pangu",)):
         return
     known = f"packages of the cell: {', '.join(fuxi.packages)}" if fuxi.packages else "fuxi.packages has none"
-    for path, load in scenario.items("load"):
+    for path, load in scenario.list_items("load"):
         for where, name in _list_packages(scenario, path, load):
             if isinstance(name, str) and name and name not in fuxi.packages and not name.startswith("/"):
                 near = find_nearest(name, fuxi.packages)
                 hint = f"; did you mean {near}?" if near else ""
                 message = f"there is no package {name!r}{hint} ({known}; a file of Pangu has a path: /apps/{name})"
-                yield scenario.problem(where, message)
+                yield scenario.create_problem(where, message)
 
 
 def _list_packages(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
@@ -208,12 +215,12 @@ def _list_packages(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[
 
 def _locate_task_resources(scenario: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
     """Return the scenario key path of a task's resource request, for error messages."""
-    return (*_place_of_job(scenario, number), *below[:-1], *_key_of(str(below[-1])))
+    return (*_place_of_job(scenario, number), *below[:-1], *_locate_resource_key(str(below[-1])))
 
 
-def _key_of(resource: str) -> KeyPath:
+def _locate_resource_key(resource: str) -> KeyPath:
     """Return the scenario key path under which a worker requests ``resource``."""
-    if resource.startswith(gpu_of("")):
+    if resource.startswith(format_gpu_resource("")):
         return ("gpu_model",)
     return (resource,) if resource in (*PHYSICAL, GPU) else ("virtual", resource)
 
@@ -233,8 +240,8 @@ def _describe_excess(resource: str, amount: int, maximum: int) -> str:
     if resource == GPU:
         gpus = maximum / ONE_GPU
         return f"a worker needs {format_gpus(amount)}, and a machine has {gpus:g} at most: see cluster.machine.gpus"
-    if resource.startswith(gpu_of("")):
-        model = resource.removeprefix(gpu_of(""))
+    if resource.startswith(format_gpu_resource("")):
+        model = resource.removeprefix(format_gpu_resource(""))
         return (
             f"a worker needs {format_gpus(amount)} of the model {model}, and a machine has {maximum / ONE_GPU:g} at most"
         )
@@ -247,53 +254,54 @@ def _describe_excess(resource: str, amount: int, maximum: int) -> str:
     return f"a worker needs {amount} of {resource}, and a machine offers {maximum}: see fuxi.resources.virtual"
 
 
-def fuxi_in_cluster(scenario: LintContext) -> FuxiConfig | None:
+def resolve_fuxi_config(scenario: LintContext) -> FuxiConfig | None:
     """Fuxi's configuration with the resources of this cluster."""
-    fuxi = scenario.config(FuxiConfig)
-    return fuxi.in_cluster(scenario.cluster) if fuxi is not None and scenario.is_valid(("cluster",)) else fuxi
+    fuxi = scenario.find_config(FuxiConfig)
+    return fuxi.adapt_to_cluster(scenario.cluster) if fuxi is not None and scenario.is_valid(("cluster",)) else fuxi
 
 
-def job_workers(scenario: LintContext, job: Any) -> list[Vector]:
+def list_job_worker_vectors(scenario: LintContext, job: Any) -> list[Vector]:
     """Return the resource vectors of a job's workers, as far as the scenario specifies them."""
-    amounts = [task.resources.amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
-    if shape := amounts_of_shape(job):
+    amounts = [task.resources.compute_amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
+    if shape := compute_benchmark_amounts(job):
         amounts = [shape]
-    fuxi = fuxi_in_cluster(scenario)
+    fuxi = resolve_fuxi_config(scenario)
     assert fuxi is not None, "jobs are checked only in scenarios with Fuxi"
     known = fuxi.resources.dimensions.names
-    return [fuxi.resources.dimensions.vector(demand) for demand in amounts if all(name in known for name in demand)]
+    return [fuxi.resources.dimensions.build_vector(demand) for demand in amounts if all(name in known for name in demand)]
 
 
 def has_valid_fuxi(scenario: LintContext) -> bool:
     """Whether the scenario has Fuxi, and no errors in it, in the cluster or in the list of loads."""
-    return scenario.config(FuxiConfig) is not None and scenario.is_valid(("fuxi",), ("cluster",), ("load",))
+    return scenario.find_config(FuxiConfig) is not None and scenario.is_valid(("fuxi",), ("cluster",), ("load",))
 
 
-def total_resources(offered: Sequence[tuple[Vector, int]]) -> list[int]:
+def sum_resources(offered: Sequence[tuple[Vector, int]]) -> list[int]:
     """The resources of all machines together."""
     return [
-        sum(column) for column in zip(*([amount * count for amount in there] for there, count in offered), strict=True)
+        sum(column)
+        for column in zip(*([amount * count for amount in capacity] for capacity, count in offered), strict=True)
     ]
 
 
-def masters_leave_room(scenario: LintContext) -> Iterator[Problem]:
+def check_masters_leave_room(scenario: LintContext) -> Iterator[Problem]:
     """Warn if the application masters of concurrent jobs can fill all machines, leaving no room for workers."""
-    fuxi, cluster = fuxi_in_cluster(scenario), scenario.cluster
+    fuxi, cluster = resolve_fuxi_config(scenario), scenario.cluster
     if fuxi is None or not has_valid_fuxi(scenario):
         return
-    offered, master = offers(fuxi, cluster), fuxi.master_unit
+    offered, master = list_offers(fuxi, cluster), fuxi.master_unit
     jobs = 0
-    for path, load in scenario.items("load"):
-        if load.kind != "fuxi-jobs" or (clients := load.client_count(cluster.server_count)) is None:
+    for path, load in scenario.list_items("load"):
+        if load.kind != "fuxi-jobs" or (clients := load.count_clients(cluster.server_count)) is None:
             continue
         if all(getattr(choice.job, "is_rigid", False) for choice in load.jobs):
             continue
         jobs += min(clients, load.limit or clients)
-        workers = [job_workers(scenario, choice.job) for choice in load.jobs]
+        workers = [list_job_worker_vectors(scenario, choice.job) for choice in load.jobs]
         if not all(workers):
             continue
         enough = max(_count_blocking_masters(offered, master, worker) for found in workers for worker in found)
-        admitted = int(fuxi.schedule.master_share * count_slots(master, [(tuple(total_resources(offered)), 1)]))
+        admitted = int(fuxi.schedule.master_share * count_slots(master, [(tuple(sum_resources(offered)), 1)]))
         if enough and min(jobs, max(1, admitted)) >= enough:
             message = (
                 f"{jobs} jobs at once have as many masters, and {enough} can fill all machines so "
@@ -305,10 +313,10 @@ def masters_leave_room(scenario: LintContext) -> Iterator[Problem]:
                     "a job's master leaves no room for its worker on any machine: make fuxi.application_master smaller, "
                     "add a machine, or set gang: true on all tasks, whose master then takes no resources"
                 )
-            yield scenario.problem((*path, "clients"), message)
+            yield scenario.create_problem((*path, "clients"), message)
 
 
-def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
+def check_bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
     """Warn of a bundled shuffle with too few concurrent fetches to keep its disks busy.
 
     N fetches keep M equal disks busy for N / (N + M - 1) of the time (Zahorjan et al., "Balanced job bound analysis of
@@ -316,11 +324,11 @@ def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
     exceed the tolerance of 15 %.
     The size in the message was measured by ``tests.tools.accuracy``.
     """
-    fuxi, cluster = fuxi_in_cluster(scenario), scenario.cluster
+    fuxi, cluster = resolve_fuxi_config(scenario), scenario.cluster
     if fuxi is None or not has_valid_fuxi(scenario):
         return
     shuffle = fuxi.jobs.shuffle
-    for path, load in scenario.items("load"):
+    for path, load in scenario.list_items("load"):
         jobs = [choice.job for choice in load.jobs] if load.kind == "fuxi-jobs" else []
         for producers, consumers in _list_shuffles(jobs):
             fetches, disks = consumers * shuffle.fetches, min(producers, cluster.disk_count)
@@ -331,7 +339,7 @@ def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
                     f"it, the job can end "
                     "earlier than with single transfers: raise fuxi.jobs.shuffle.bundle_above to compare"
                 )
-                yield scenario.problem((*path, "jobs"), message)
+                yield scenario.create_problem((*path, "jobs"), message)
                 break
 
 
@@ -364,20 +372,20 @@ def _count_masters_to_fill(there: Vector, master: Vector, worker: Vector) -> int
     return count if count <= count_slots(master, [(there, 1)]) else 0
 
 
-def services_fit(scenario: LintContext) -> Iterator[Problem]:
+def check_services_fit(scenario: LintContext) -> Iterator[Problem]:
     """Warning: a service's workers do not all fit on the machines, even when nothing else runs."""
-    fuxi, cluster = fuxi_in_cluster(scenario), scenario.cluster
+    fuxi, cluster = resolve_fuxi_config(scenario), scenario.cluster
     if fuxi is None or not has_valid_fuxi(scenario):
         return
-    offered, dimensions = offers(fuxi, cluster), fuxi.resources.dimensions
-    total = total_resources(offered)
-    for path, load in scenario.items("load"):
+    offered, dimensions = list_offers(fuxi, cluster), fuxi.resources.dimensions
+    total = sum_resources(offered)
+    for path, load in scenario.list_items("load"):
         wanted = list(fuxi.master_unit)
         for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
-            amounts: Mapping[str, int] = role.resources.amounts()
+            amounts: Mapping[str, int] = role.resources.compute_amounts()
             if any(resource not in dimensions.names for resource in amounts):
                 continue
-            vector = dimensions.vector(amounts)
+            vector = dimensions.build_vector(amounts)
             if not any(fits(vector, there) for there, _ in offered):
                 # Such a role is rejected.
                 continue
@@ -389,18 +397,18 @@ def services_fit(scenario: LintContext) -> Iterator[Problem]:
                 if room >= role.instances:
                     reason = f"with the service's master and the roles before it there is not enough {short[0]}"
                 message = f"not all {role.instances} workers can ever run: {reason}"
-                yield scenario.problem((*path, "service", "roles", name, "instances"), message)
+                yield scenario.create_problem((*path, "service", "roles", name, "instances"), message)
 
 
-def _duration_of(trace_format: str) -> str:
+def _get_duration_basis(trace_format: str) -> str:
     from feitian_sim.workloads.traces import FORMATS
 
     return FORMATS[trace_format].duration_of
 
 
-def components_see_instances(scenario: LintContext) -> Iterator[Problem]:
+def check_instance_tracking(scenario: LintContext) -> Iterator[Problem]:
     """Reject an overridden method that needs ``track_instances``. Turning that on for one variant would bias a study."""
-    fuxi = scenario.config(FuxiConfig)
+    fuxi = scenario.find_config(FuxiConfig)
     if fuxi is None or fuxi.jobs.track_instances or not scenario.is_valid(("fuxi",)):
         return
     methods = [("dispatcher", "keeps_worker"), ("dispatcher", "choose_instance"), ("speculator", "choose")]
@@ -409,7 +417,7 @@ def components_see_instances(scenario: LintContext) -> Iterator[Problem]:
     for component, method in methods:
         if scenario.is_overridden(component, method):
             message = f"{method} needs JobMasters that track every instance, which changes the timing of jobs"
-            yield scenario.problem(("components", component), f"{message}: {TRACK_INSTANCES}")
+            yield scenario.create_problem(("components", component), f"{message}: {TRACK_INSTANCES}")
 
 
 def _reclaims_nothing(schedule: ScheduleConfig, scenario: LintContext) -> bool:
@@ -421,7 +429,7 @@ def _reads_nothing(task: TaskConfig, scenario: LintContext) -> bool:
     if task.program is not None or task.input is not None or task.after or not (task.rate or task.output.ratio):
         return False
     # A template, such as mapreduce, adds the edges between its tasks later.
-    jobs = (model for _, model in scenario.models() if isinstance(model, JobDescription))
+    jobs = (model for _, model in scenario.list_models() if isinstance(model, JobDescription))
     return any(task is own for job in jobs for own in job.tasks.values())
 
 
@@ -436,15 +444,15 @@ def _ends_before_checkpoint(task: TaskConfig, _: LintContext) -> bool:
 # fmt: off
 OPTION_RULES: tuple[Rule[LintContext], ...] = (
     Rule(ServiceConfig, "client",
-         lambda _, scenario: not any(isinstance(load, FuxiServiceLoad) for _, load in scenario.items("load")),
+         lambda _, scenario: not any(isinstance(load, FuxiServiceLoad) for _, load in scenario.list_items("load")),
          "without a load of kind fuxi-service: the clients of tables are configured in ots.client"),
     Rule(FuxiJobsLoad, "jobs.*.weight", lambda load, _: load.order == "round-robin",
          "with order: round-robin; use random"),
-    Rule(FuxiTraceLoad, "rate", lambda load, _: _duration_of(load.format) != "bytes",
+    Rule(FuxiTraceLoad, "rate", lambda load, _: _get_duration_basis(load.format) != "bytes",
          "on this format, which has durations: use duration_scale"),
-    Rule(FuxiTraceLoad, "default_duration", lambda load, _: _duration_of(load.format) == "bytes",
+    Rule(FuxiTraceLoad, "default_duration", lambda load, _: _get_duration_basis(load.format) == "bytes",
          "on this format, which has no durations: use rate"),
-    Rule(FuxiTraceLoad, "instances_per_worker", lambda load, _: _duration_of(load.format) != "task",
+    Rule(FuxiTraceLoad, "instances_per_worker", lambda load, _: _get_duration_basis(load.format) != "task",
          "on this format, which does not have the durations of whole tasks"),
     Rule(FuxiServiceLoad, "popularity", lambda load, _: load.service.partitions.count == 1,
          "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
@@ -455,7 +463,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
     Rule(ScheduleConfig, "reserve_after", lambda schedule, _: schedule.backfill == "greedy", "with backfill: greedy"),
     Rule(ScheduleConfig, "backfill_every", lambda schedule, _: schedule.backfill == "none", "with backfill: none"),
     Rule(FuxiConfig, batched.IGNORED_KEYS, lambda fuxi, _: fuxi.is_batched, f"in the batched model: {REMEDY}"),
-    Rule(FuxiConfig, batched.DATA_KEYS, lambda fuxi, scenario: fuxi.is_batched and scenario.config(PanguConfig) is None,
+    Rule(FuxiConfig, batched.DATA_KEYS,
+         lambda fuxi, scenario: fuxi.is_batched and scenario.find_config(PanguConfig) is None,
          f"in the batched model without Pangu: {ADD_PANGU}"),
     Rule(FuxiConfig, "schedule.machine_wait schedule.rack_wait", lambda fuxi, _: not fuxi.jobs.locality,
          "while jobs.locality is false"),
@@ -479,19 +488,19 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
 # fmt: on
 
 ERRORS: tuple[LintRule, ...] = (
-    fuxi_is_possible,
-    jobs_fit_a_machine,
-    service_workers_fit_a_machine,
-    packages_are_somewhere,
-    sized_inputs_have_a_dataset,
-    gangs_fit,
-    components_see_instances,
-    batched.batched_has_everything,
+    check_fuxi_feasible,
+    check_jobs_fit_a_machine,
+    check_service_workers_fit,
+    check_packages_exist,
+    check_sized_inputs,
+    check_gangs_fit,
+    check_instance_tracking,
+    batched.check_batched_support,
 )
 WARNINGS: tuple[LintRule, ...] = (
-    masters_leave_room,
-    bundles_keep_disks_busy,
-    services_fit,
-    batched.batched_would_be_faster,
-    lambda scenario: ineffective_keys(scenario, OPTION_RULES, scenario),
+    check_masters_leave_room,
+    check_bundles_keep_disks_busy,
+    check_services_fit,
+    batched.check_batched_would_be_faster,
+    lambda scenario: check_ineffective_keys(scenario, OPTION_RULES, scenario),
 )

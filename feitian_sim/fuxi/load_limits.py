@@ -31,7 +31,7 @@ def _measure_capped_tasks(run: MeasuredRun) -> float:
 def _has_few_fetches(run: MeasuredRun) -> bool:
     """Whether most of the time for input is that of shuffles whose fetches together cannot reach all their producers."""
     started = run.tables.columns("fuxi.task_started")
-    phases = run.tables.settled("fuxi.task_phases")
+    phases = run.tables.select_after_warmup("fuxi.task_phases")
     if not started or not phases:
         return False
     tasks = list(zip(started["job"], started["task"], strict=True))

@@ -19,7 +19,7 @@ Kind = Literal["job", "service"]
 Level = Literal["machine", "rack"]
 
 
-def per_item(base_bytes: int, items: int, item_bytes: int = 24) -> int:
+def compute_message_bytes(base_bytes: int, items: int, item_bytes: int = 24) -> int:
     """The size of a message with a list: a header and a number of bytes for each item."""
     return base_bytes + items * item_bytes
 
@@ -105,7 +105,7 @@ class ChangeMachines:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(64, len(self.machines))
+        return compute_message_bytes(64, len(self.machines))
 
 
 @record
@@ -198,7 +198,7 @@ class Hello:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(256, len(self.running) + len(self.masters) + len(self.others))
+        return compute_message_bytes(256, len(self.running) + len(self.masters) + len(self.others))
 
 
 @record
@@ -247,7 +247,7 @@ class MachineUpdates:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.freed) + len(self.masters))
+        return compute_message_bytes(128, len(self.freed) + len(self.masters))
 
 
 @record
@@ -291,7 +291,7 @@ class Allow:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.changes))
+        return compute_message_bytes(128, len(self.changes))
 
 
 @record
@@ -402,7 +402,7 @@ class Register:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(256, len(self.demands) + len(self.holdings))
+        return compute_message_bytes(256, len(self.demands) + len(self.holdings))
 
 
 @record
@@ -423,7 +423,7 @@ class Registered:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.holdings) + len(self.lost))
+        return compute_message_bytes(128, len(self.holdings) + len(self.lost))
 
 
 @record
@@ -441,7 +441,7 @@ class Demand:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, sum(1 + len(change.preferences) for change in self.changes))
+        return compute_message_bytes(128, sum(1 + len(change.preferences) for change in self.changes))
 
 
 @record
@@ -472,7 +472,7 @@ class Granted:
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
         machines = len(self.lost) + len(self.disabled) + len(self.enabled)
-        return per_item(128, len(self.grants) + len(self.requested) + machines)
+        return compute_message_bytes(128, len(self.grants) + len(self.requested) + machines)
 
 
 @record

@@ -20,13 +20,13 @@ from feitian_sim.kernel.measures.metric import (
     Metric,
     Tables,
     count,
-    failovers,
     lasted,
+    measure_failovers,
     total,
 )
-from feitian_sim.kernel.measures.request_latency import find_load_periods, per_s_of, sum_within
+from feitian_sim.kernel.measures.request_latency import compute_per_period_s, find_load_periods, sum_within
 from feitian_sim.runtime.leaderless import Leadership
-from feitian_sim.runtime.packages.metrics import package_metrics
+from feitian_sim.runtime.packages.metrics import create_package_metrics
 
 _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"
 #: The limit on masters gets a warning if it alone kept jobs waiting in more than this share of the samples.
@@ -38,34 +38,34 @@ _LIMITED_SHARE = 0.02
 
 def _share(resource: str, column: str, tables: Tables) -> Measured:
     """Return the time average of ``column`` divided by that of the capacity, after the warm-up."""
-    part, whole = (tables.growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
+    part, whole = (tables.measure_growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
     if part is None or not whole:
         return None
     # Grants on a machine that was switched off count until the FuxiMaster notices; its capacity does not.
     return part / whole if column == "wanted" else min(1.0, part / whole)
 
 
-def _shortfall(tables: Tables) -> Measured:
-    columns = tables.settled(_QUOTA)
+def _measure_quota_shortfall(tables: Tables) -> Measured:
+    columns = tables.select_after_warmup(_QUOTA)
     if not columns or not len(columns["time_s"]):
         return None
     due = np.minimum(columns["guaranteed_ratio"], columns["wanted_ratio"])
     return float(np.max(np.maximum(due - columns["share_ratio"], 0.0)))
 
 
-def _quota_wait(tables: Tables) -> Measured:
+def _measure_quota_wait(tables: Tables) -> Measured:
     if not tables.count(_QUOTA):
         return None
     waits = lasted("fuxi.quota_restored", settled=True)(tables)
-    return waits.longest() if waits else 0.0
+    return waits.compute_max() if waits else 0.0
 
 
 # Decisions and failovers
 
 
-def _decisions(tables: Tables) -> dict[str, Column]:
+def _select_decisions(tables: Tables) -> dict[str, Column]:
     """Return the fuxi.decisions rows after the warm-up, excluding the row that covers the warm-up itself."""
-    columns = tables.settled(_DECISIONS)
+    columns = tables.select_after_warmup(_DECISIONS)
     if not columns:
         return {}
     after = ~np.isclose(columns["time_s"], tables.warmup_s, rtol=1e-15, atol=2e-9)
@@ -74,12 +74,12 @@ def _decisions(tables: Tables) -> dict[str, Column]:
 
 def _list_queued_waits(tables: Tables) -> Floats:
     """Return the waiting time of each FuxiMaster request that was still queued at the end of the run."""
-    found = tables.durations(None, "fuxi.decided")
+    found = tables.collect_durations(None, "fuxi.decided")
     return found.open if found is not None else np.zeros(0)
 
 
-def _decision_mean(tables: Tables) -> Measured:
-    columns, queued = _decisions(tables), _list_queued_waits(tables)
+def _measure_mean_decision(tables: Tables) -> Measured:
+    columns, queued = _select_decisions(tables), _list_queued_waits(tables)
     count = float(np.sum(columns["count"]) + np.sum(columns["expired"])) if columns else 0.0
     total_s = float(np.sum(columns["total_s"]) + np.sum(columns["expired_s"])) if columns else 0.0
     if len(queued) and float(np.sum(queued)) * count >= total_s * len(queued):
@@ -87,8 +87,8 @@ def _decision_mean(tables: Tables) -> Measured:
     return total_s / count if count else None
 
 
-def _decision_longest(tables: Tables) -> Measured:
-    columns, queued = _decisions(tables), _list_queued_waits(tables)
+def _measure_longest_decision(tables: Tables) -> Measured:
+    columns, queued = _select_decisions(tables), _list_queued_waits(tables)
     decided = bool(columns) and bool(np.sum(columns["count"]) + np.sum(columns["expired"]))
     longest_s = float(np.max(columns["longest_s"])) if decided else 0.0
     if len(queued) and float(np.max(queued)) >= longest_s:
@@ -96,23 +96,23 @@ def _decision_longest(tables: Tables) -> Measured:
     return longest_s if decided else None
 
 
-def _decision_rate(tables: Tables) -> Measured:
-    if not _decisions(tables):
+def _measure_decision_rate(tables: Tables) -> Measured:
+    if not _select_decisions(tables):
         return None
-    periods, times_s = find_load_periods(tables), tables.column(_DECISIONS, "time_s")
+    periods, times_s = find_load_periods(tables), tables.read_column(_DECISIONS, "time_s")
     # Each row covers the time since the one before.
-    counts, from_s = tables.column(_DECISIONS, "count"), np.append(0.0, times_s[:-1])
-    return per_s_of(periods, sum_within(periods, counts, from_s, times_s - 2e-9))
+    counts, from_s = tables.read_column(_DECISIONS, "count"), np.append(0.0, times_s[:-1])
+    return compute_per_period_s(periods, sum_within(periods, counts, from_s, times_s - 2e-9))
 
 
-def _utilization(tables: Tables) -> Measured:
+def _measure_utilization(tables: Tables) -> Measured:
     used, span_s = _share("cpu", "used", tables), measure_busy_span_s(tables)
     return min(1.0, used * (tables.duration_s - tables.warmup_s) / span_s) if isinstance(used, float) and span_s else None
 
 
 def list_warnings(tables: Tables) -> Iterator[Diagnostic]:
     """Yield the jobs of traces that cannot run, what the batched model has left out, and a binding limit on masters."""
-    dropped = (tables.column("fuxi.trace_dropped", name).tolist() for name in ("load", "reason", "rows"))
+    dropped = (tables.read_column("fuxi.trace_dropped", name).tolist() for name in ("load", "reason", "rows"))
     for load, reason, rows in zip(*dropped, strict=True):
         if reason in (TOO_LARGE, TOO_WIDE):
             yield create_warning(
@@ -120,11 +120,11 @@ def list_warnings(tables: Tables) -> Iterator[Diagnostic]:
                 f"workload {load}: {rows:,} row(s) of the trace are left out, because their job {reason}",
                 subject=load,
             )
-    for what in tables.column("fuxi.left_out", "what").tolist():
+    for what in tables.read_column("fuxi.left_out", "what").tolist():
         yield create_warning(
             "fuxi-left-out", f"Fuxi's batched model leaves out {what}; fuxi.model: explicit has it", subject=what
         )
-    jobs, samples = tables.column("fuxi.masters_limited", "jobs"), tables.count("fuxi.queue")
+    jobs, samples = tables.read_column("fuxi.masters_limited", "jobs"), tables.count("fuxi.queue")
     if len(jobs) > max(1, _LIMITED_SHARE * samples):
         yield create_warning(
             "job-masters-limited",
@@ -176,7 +176,7 @@ METRICS: tuple[Metric, ...] = (
         "Time from when the active FuxiMaster died, stepped down, was paused or was cut off from Nuwa "
         "(fuxi.master_stopped, nuwa.service_leaderless) until the next one grants resources (fuxi.master_ready), "
         "or until the end of the run.",
-        partial(failovers, "fuxi.master_stopped", "fuxi.master_ready", service=MASTER_ROLE),
+        partial(measure_failovers, "fuxi.master_stopped", "fuxi.master_ready", service=MASTER_ROLE),
         label="FuxiMaster failover",
         category="failure",
         better="lower",
@@ -184,7 +184,7 @@ METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
     *JOB_METRICS,
-    *package_metrics("fuxi", "the first worker on a machine that needs a package", "Pangu"),
+    *create_package_metrics("fuxi", "the first worker on a machine that needs a package", "Pangu"),
     *SERVICE_METRICS,
     *_RESOURCES,
     Metric(
@@ -193,7 +193,7 @@ METRICS: tuple[Metric, ...] = (
         "Core-seconds of the processes of jobs after the warm-up, over those of all machines from the first "
         "submission until the last job ended, or the run did (fuxi.usage). Unlike fuxi.cpu_used_ratio, it does not fall "
         "when the run is longer than its jobs.",
-        _utilization,
+        _measure_utilization,
         label="cluster utilisation",
         category="share",
         better="higher",
@@ -203,7 +203,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "The largest amount that a quota group wanted, was guaranteed and did not have, as a share of the cell, at any "
         "sample after the warm-up (fuxi.quota).",
-        _shortfall,
+        _measure_quota_shortfall,
         label="largest quota shortfall",
         category="share",
         better="lower",
@@ -215,7 +215,7 @@ METRICS: tuple[Metric, ...] = (
         "The longest time for which a quota group was more than 2 % of the cell below what it wanted and was guaranteed "
         "(fuxi.quota_restored), of the waits that ended after the warm-up. If a group is below it at the end of the run, "
         "this is a lower bound.",
-        _quota_wait,
+        _measure_quota_wait,
         label="longest wait for Fuxi quota",
         category="duration",
         better="lower",
@@ -226,7 +226,7 @@ METRICS: tuple[Metric, ...] = (
         "Mean simulated time from a request's arrival at the FuxiMaster until its decision, queueing included "
         "(fuxi.decisions), after the warm-up. A request whose caller gave up first counts until its turn came. Requests "
         "that wait at the end of the run count once they raise the mean; it is then a lower bound.",
-        _decision_mean,
+        _measure_mean_decision,
         label="FuxiMaster decision latency",
         category="duration",
         better="lower",
@@ -235,7 +235,7 @@ METRICS: tuple[Metric, ...] = (
         "fuxi.decision_max_s",
         "s",
         "The longest time from a request's arrival at the FuxiMaster until its decision, as in fuxi.decision_s.",
-        _decision_longest,
+        _measure_longest_decision,
         label="slowest FuxiMaster decision",
         category="duration",
         better="lower",
@@ -254,7 +254,7 @@ METRICS: tuple[Metric, ...] = (
         "1/s",
         "Requests that the FuxiMaster decided, per second after the warm-up in which a load was active. Those "
         "of a sample in which a load starts or ends count in full.",
-        _decision_rate,
+        _measure_decision_rate,
         label="FuxiMaster decision rate",
         sampled=True,
         category="rate",

@@ -17,8 +17,8 @@ def list_periods(tables: Tables) -> Iterator[Period]:
     """Yield the periods of each state in order of time."""
     yield from LEADERSHIP.list_periods(tables)
     # A system that runs as a service of Fuxi, such as OTS, reports its own partitions.
-    yield from list_partition_periods(tables, "fuxi", tables.column("fuxi.service_places", "app").tolist())
-    lost_s = tables.column(MachineLost.kind, "time_s")
+    yield from list_partition_periods(tables, "fuxi", tables.read_column("fuxi.service_places", "app").tolist())
+    lost_s = tables.read_column(MachineLost.kind, "time_s")
     yield from join_periods("fuxi", "machine declared lost", Effect.DETECTION, zip(lost_s, lost_s, strict=True))
     yield from join_periods("fuxi", "task reruns", Effect.RECOVERY, _list_reruns(tables))
 

@@ -20,19 +20,19 @@ _MACHINES = f"{CELL}/.machines"
 _APPLICATIONS = f"{CELL}/.applications"
 
 
-def _application(message: Any) -> str:
+def _format_app_resource(message: Any) -> str:
     return f"{CELL}/apps/{message.app}"
 
 
-def _in_service(message: Any) -> str:
+def _format_partition_resource(message: Any) -> str:
     """Return the resource to authorise for a partition request: the one in its body, otherwise the service."""
     resource: Callable[[str], str] | None = getattr(message.body, "resource", None)
-    return _application(message) if resource is None else resource(message.app)
+    return _format_app_resource(message) if resource is None else resource(message.app)
 
 
-SUBMIT = Need("create", _application)
-STOP = Need("delete", _application)
-READ_STATUS = Need("read", _application)
+SUBMIT = Need("create", _format_app_resource)
+STOP = Need("delete", _format_app_resource)
+READ_STATUS = Need("read", _format_app_resource)
 #: What the FuxiMaster, Tubos, worker runtimes and application masters serve to modules.
 NOTIFY_MASTER = Need("call", _MASTERS)
 NOTIFY_TUBO = Need("call", _TUBOS)
@@ -41,5 +41,5 @@ NOTIFY_APPLICATION = Need("call", _APPLICATIONS)
 #: For the operator alone.
 CHANGE_MACHINES = Need("admin", _MACHINES)
 #: What a service's workers serve to users.
-WRITE_PARTITION = Need("write", _in_service)
-READ_PARTITION = Need("read", _in_service)
+WRITE_PARTITION = Need("write", _format_partition_resource)
+READ_PARTITION = Need("read", _format_partition_resource)

@@ -24,13 +24,13 @@ SNAPSHOTS = "/fuxi/jobs/"
 ENDED = "/fuxi/ended/"
 
 
-def tubo_at(machine: str) -> str:
+def format_tubo_address(machine: str) -> str:
     """The address of a machine's Tubo."""
     return f"tcp://{machine}:{TUBO_PORT}"
 
 
 @cache
-def workers_at(machine: str) -> str:
+def format_workers_address(machine: str) -> str:
     """The address of a machine's worker runtime."""
     return f"tcp://{machine}:{WORKER_PORT}"
 

@@ -78,7 +78,7 @@ class Prober:
         """Schedule the next round of probes. Call this whenever there may be a new target."""
         if not self._is_scheduled:
             self._is_scheduled = True
-            self._owner.timer(self._interval_ns - self._sim.now % self._interval_ns, self._probe_all)
+            self._owner.start_timer(self._interval_ns - self._sim.now % self._interval_ns, self._probe_all)
 
     def _probe_all(self) -> None:
         self._is_scheduled = False

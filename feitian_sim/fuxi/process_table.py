@@ -208,7 +208,7 @@ class LocalApp:
         """Whether the application has no processes, grants or pending process starts on this machine."""
         return all(unit.is_idle for unit in self.units.values())
 
-    def unit(self, number: int, vector: Vector) -> LocalUnit:
+    def ensure_unit(self, number: int, vector: Vector) -> LocalUnit:
         """Return the application's resource unit ``number``, creating it on first use."""
         known = self.units.get(number)
         if known is None:
@@ -271,7 +271,7 @@ class ProcessTable:
                     process.owner.kill()
         self.on_change()
 
-    def app(self, name: str) -> LocalApp:
+    def ensure_app(self, name: str) -> LocalApp:
         """Return the entry for application ``name``, creating it on first use."""
         known = self.apps.get(name)
         if known is None:
@@ -290,7 +290,7 @@ class ProcessTable:
         """Whether no application is in :attr:`live`."""
         return not self._live
 
-    def rest(self, app: LocalApp) -> None:
+    def deactivate_if_idle(self, app: LocalApp) -> None:
         """Remove ``app`` from :attr:`live` if it is idle, so that searches skip it."""
         if app.is_idle:
             self._live.pop(app, None)
@@ -301,7 +301,7 @@ class ProcessTable:
             self.apps.pop(app.name, None)
             self._live.pop(app, None)
 
-    def own(self, process: Process, owner: Owner) -> None:
+    def attach_owner(self, process: Process, owner: Owner) -> None:
         """Attach ``owner`` to a newly created process, and watch for its death."""
         process.owner = owner
         host = self.hosts.get(type(process))
@@ -332,7 +332,7 @@ class ProcessTable:
             if unit.allowed or unit.held
         )
 
-    def masters(self) -> tuple[MasterProcess, ...]:
+    def list_masters(self) -> tuple[MasterProcess, ...]:
         """The application masters that run here or are being started."""
         return tuple(
             MasterProcess(app.name, app.master.number, app.master.address)
@@ -340,14 +340,14 @@ class ProcessTable:
             if app.master is not None and app.master.state in (WAITING, STARTING, RUNNING)
         )
 
-    def processes(self) -> list[Process]:
+    def list_processes(self) -> list[Process]:
         """Every process that holds resources, in order."""
-        found: list[Process] = []
+        holders: list[Process] = []
         for app in self.apps.values():
             if app.master is not None and app.master.owner is not None:
-                found.append(app.master)
-            found += [worker for worker in app.workers.values() if worker.owner is not None]
-        return found
+                holders.append(app.master)
+            holders += [worker for worker in app.workers.values() if worker.owner is not None]
+        return holders
 
     def audit(self) -> str:
         """Return a description of the first inconsistent count, or "" if all counts are consistent."""
@@ -363,7 +363,7 @@ class ProcessTable:
             assert app in self._live or app.is_idle, f"{app.name} is not listed as live, but is not idle"
             held: dict[int, int] = {}
             ending: dict[int, int] = {}
-            for process in self.processes():
+            for process in self.list_processes():
                 if process.app is app:
                     number = process.unit.number
                     held[number] = held.get(number, 0) + 1

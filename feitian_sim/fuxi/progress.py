@@ -7,7 +7,7 @@ from functools import cached_property
 
 from feitian_sim.fuxi.resources import MILLICORES, Vector
 from feitian_sim.kernel import record
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 #: The remedy for a component that needs more than JobMasters do by default.
 TRACK_INSTANCES = "set fuxi.jobs.track_instances: true in the scenario, so that all variants share it"
@@ -38,7 +38,7 @@ class JobProgress:
     @cached_property
     def remaining_core_s(self) -> float:
         """The work of all instances without a result, in core-seconds."""
-        return plain_sum([task.remaining * task.instance_s * task.vector[0] for task in self.tasks]) / MILLICORES
+        return sum_sequentially([task.remaining * task.instance_s * task.vector[0] for task in self.tasks]) / MILLICORES
 
     @cached_property
     def paths_s(self) -> tuple[float, ...]:

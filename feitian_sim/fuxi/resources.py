@@ -49,8 +49,8 @@ class Dimensions:
     @property
     def names(self) -> tuple[str, ...]:
         """All names, in order."""
-        gpus = () if self.gpus is None else (GPU, *(gpu_of(model) for model in self.gpus))
-        return (*PHYSICAL, *self.virtual, *gpus, *(other_than(model) for model in self.barred))
+        gpus = () if self.gpus is None else (GPU, *(format_gpu_resource(model) for model in self.gpus))
+        return (*PHYSICAL, *self.virtual, *gpus, *(format_other_gpu_resource(model) for model in self.barred))
 
     @property
     def barred(self) -> tuple[str, ...]:
@@ -67,15 +67,17 @@ class Dimensions:
         """The vector of zeros."""
         return (0,) * len(self.names)
 
-    def vector(self, amounts: Mapping[str, int]) -> Vector:
+    def build_vector(self, amounts: Mapping[str, int]) -> Vector:
         """Convert named amounts to a vector; omitted resources are 0. If several GPU models are named, any will do.
 
         Raises KeyError for a resource that the cell does not have.
         """
         amounts = self.with_known_models(amounts)
-        models = _models(amounts)
+        models = _list_gpu_models(amounts)
         if len(models) > 1 and models[0] in self.names:
-            barred = {other_than(model): 1 for model in self.barred if gpu_of(model) not in models}
+            barred = {
+                format_other_gpu_resource(model): 1 for model in self.barred if format_gpu_resource(model) not in models
+            }
             amounts = {name: amount for name, amount in amounts.items() if name not in models} | barred
         unknown = [name for name in amounts if name not in self.names]
         if unknown:
@@ -84,29 +86,29 @@ class Dimensions:
 
     def with_known_models(self, amounts: Mapping[str, int]) -> Mapping[str, int]:
         """Return ``amounts`` without the GPU models absent from the cell, unless that would remove every model."""
-        models = _models(amounts)
+        models = _list_gpu_models(amounts)
         there = [name for name in models if name in self.names]
         absent = [name for name in models if name not in there] if there else []
         return {name: amount for name, amount in amounts.items() if name not in absent} if absent else amounts
 
 
-def gpu_of(model: str) -> str:
+def format_gpu_resource(model: str) -> str:
     """Return the resource name for GPUs of ``model``."""
     return f"{GPU}.{model}"
 
 
-def other_than(model: str) -> str:
+def format_other_gpu_resource(model: str) -> str:
     """Return the name of the marker resource offered by machines whose GPUs are not of ``model``."""
     return f"{GPU}-other-than.{model}"
 
 
-def gpus_requested(thousandths: int, models: Iterable[str]) -> dict[str, int]:
+def build_gpu_request(thousandths: int, models: Iterable[str]) -> dict[str, int]:
     """Return a process's GPU request by resource name. Any of ``models`` will do; if it is empty, any GPU."""
-    return dict.fromkeys((GPU, *(gpu_of(model) for model in models)), thousandths) if thousandths else {}
+    return dict.fromkeys((GPU, *(format_gpu_resource(model) for model in models)), thousandths) if thousandths else {}
 
 
-def _models(amounts: Mapping[str, int]) -> list[str]:
-    return [name for name in amounts if name.startswith(gpu_of(""))]
+def _list_gpu_models(amounts: Mapping[str, int]) -> list[str]:
+    return [name for name in amounts if name.startswith(format_gpu_resource(""))]
 
 
 def format_gpus(thousandths: int) -> str:

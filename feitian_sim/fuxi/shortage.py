@@ -5,25 +5,34 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from feitian_sim.fuxi.facts import UnitsWanted
-from feitian_sim.fuxi.resources import CPU, GPU, MILLICORES, PHYSICAL, Vector, count_slots, format_gpus, other_than
+from feitian_sim.fuxi.resources import (
+    CPU,
+    GPU,
+    MILLICORES,
+    PHYSICAL,
+    Vector,
+    count_slots,
+    format_gpus,
+    format_other_gpu_resource,
+)
 from feitian_sim.fuxi.scheduler.inspection import Waiting
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_rounded_size
 
 
-def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
+def list_shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
     """All requests that wait, each with the reason."""
-    known: dict[tuple[object, ...], tuple[str, bool]] = {}
+    explanations: dict[tuple[object, ...], tuple[str, bool]] = {}
     view = scheduler.inspect()
-    usable, masters = view.capacities(), _describe_master_share(scheduler)
+    usable, masters = view.collect_capacities(), _describe_master_share(scheduler)
     down = view.count_down()
     for request in view.list_waiting():
         gang = request.wanted if request.is_gang else 0
         key = (request.unit == 0, request.group, request.vector, request.room, request.avoid, gang, request.held_by)
-        if key not in known:
-            known[key] = _explain_wait(scheduler, usable, request, masters)
-        reason, is_permanent = known[key]
+        if key not in explanations:
+            explanations[key] = _explain_wait(scheduler, usable, request, masters)
+        reason, is_permanent = explanations[key]
         awaits_machines = request.unit > 0 and not is_permanent and request.room != 0 and request.wanted <= down
         yield UnitsWanted(
             request.app, request.unit, request.wanted, request.since_ns, reason, is_permanent, awaits_machines
@@ -32,7 +41,7 @@ def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
 
 def _explain_wait(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting, masters: str) -> tuple[str, bool]:
     """Return why a request is waiting, and whether that reason persists even if other applications end."""
-    requested = amounts(scheduler, request.vector) + (" for its master" if request.unit == 0 else "")
+    requested = format_resources(scheduler, request.vector) + (" for its master" if request.unit == 0 else "")
     if request.held_by == "master-share":
         return f"{requested}, and other masters have all that fuxi.schedule.master_share allows", False
     slots = count_slots(request.vector, ((there, 1) for index, there in usable.items() if index not in request.avoid))
@@ -59,13 +68,13 @@ def _describe_master_share(scheduler: Scheduler) -> str:
     """Return a hint if application masters hold at least half of all CPU cores; otherwise empty."""
     there = (entry for index in range(len(scheduler.places)) for entry in scheduler.list_allocations(index))
     cores = sum(vector[0] * held for _, unit, vector, held, _ in there if unit == 0) / MILLICORES
-    maximum = scheduler.capacity()[0] / MILLICORES
+    maximum = scheduler.get_total_capacity()[0] / MILLICORES
     if not cores or 2 * cores < maximum:
         return ""
     return f"; applications' own masters hold {cores:g} of {maximum:g} cores: see fuxi.application_master"
 
 
-def amounts(scheduler: Scheduler, vector: Vector) -> str:
+def format_resources(scheduler: Scheduler, vector: Vector) -> str:
     """Format a resource vector as text."""
     parts = []
     for name, amount in zip(scheduler.dimensions.names, vector, strict=True):
@@ -73,8 +82,8 @@ def amounts(scheduler: Scheduler, vector: Vector) -> str:
             parts.append("1 core" if amount == MILLICORES else f"{amount / MILLICORES:g} cores")
         elif name == GPU and amount:
             parts.append(format_gpus(amount))
-        elif name.startswith(other_than("")) and amount:
-            parts.append(f"no {name.removeprefix(other_than(''))}")
+        elif name.startswith(format_other_gpu_resource("")) and amount:
+            parts.append(f"no {name.removeprefix(format_other_gpu_resource(''))}")
         elif amount:
             parts.append(f"{format_rounded_size(amount)} of {name}" if name in PHYSICAL else f"{amount} {name}")
     return " and ".join(parts)

@@ -13,8 +13,8 @@ import numpy as np
 
 from feitian_sim.fuxi.job.metrics import list_open_jobs
 from feitian_sim.fuxi.service.metrics import find_wanted_services, list_unserved
-from feitian_sim.kernel import SECOND, Stalled, silent_since_s
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel import SECOND, Stalled, compute_stall_cutoff_s
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 
 _MAX_NAMES = 3
 #: Facts that are a job's progress, and the column with its name; the longest table last.
@@ -31,7 +31,7 @@ _MOVES = {
 
 def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield the stalled jobs, services and drains; jobs and services are grouped by reason."""
-    before_s = silent_since_s(tables)
+    before_s = compute_stall_cutoff_s(tables)
     wanted = _find_waiting_apps(tables)
     no_master = _explain_no_master(tables)
     for what, found in (
@@ -45,7 +45,7 @@ def find_stalls(tables: Tables) -> Iterator[Stalled]:
             apps = ", ".join(sorted(since)[:_MAX_NAMES]) + (", ..." if len(since) > _MAX_NAMES else "")
             name = f"{what if len(since) > 1 else what[:-1]} ({apps})"
             yield Stalled("fuxi", name, len(since), round(max(since.values()) * SECOND), reason)
-    drains = rows(tables.columns("run.unfinished"), ends_as="fuxi.machine_drained")
+    drains = select_rows(tables.columns("run.unfinished"), ends_as="fuxi.machine_drained")
     if drains:
         for since_s, reason in zip(drains["start_s"].tolist(), drains["what"].tolist(), strict=True):
             if since_s < before_s:
@@ -58,7 +58,7 @@ def _find_stalled_jobs(
     """Yield the name, the time of the last progress and the reason for waiting, for each stalled job."""
     there = list_open_jobs(tables)
     still = {job: since_s for job, since_s in there.items() if since_s < before_s}
-    moving = dict.fromkeys(tables.column("fuxi.instance_open", "job").tolist())
+    moving = dict.fromkeys(tables.read_column("fuxi.instance_open", "job").tolist())
     for kind, name in _MOVES.items():
         still = {job: since_s for job, since_s in still.items() if job not in moving}
         if not still:
@@ -66,12 +66,12 @@ def _find_stalled_jobs(
         columns = tables.columns(kind)
         if columns:
             moving |= dict.fromkeys(columns[name][columns["time_s"] >= before_s].tolist())
-    known = _waits_of_jobs(tables)
-    accepted = dict.fromkeys(tables.column("fuxi.app_submitted", "app").tolist())
+    known = _explain_job_waits(tables)
+    accepted = dict.fromkeys(tables.read_column("fuxi.app_submitted", "app").tolist())
     later = sum(job not in accepted and since_s >= before_s for job, since_s in there.items())
     if no_master and later:
         no_master += f"; jobs that were submitted later and wait for one too: {later}"
-    for job, moved_s in _last_moves(tables, {job: still[job] for job in still if job not in moving}).items():
+    for job, moved_s in _find_last_progress_s(tables, {job: still[job] for job in still if job not in moving}).items():
         _, reason, is_for_ever = wanted.get(job, (0.0, "", False))
         if reason and moving and not is_for_ever:
             # Other jobs make progress, and will free resources.
@@ -83,24 +83,26 @@ def _find_stalled_jobs(
         )
 
 
-def _waits_of_jobs(tables: Tables) -> dict[str, str]:
+def _explain_job_waits(tables: Tables) -> dict[str, str]:
     """Return the likely reason for waiting of each job whose master runs and requests no resources."""
-    started = dict.fromkeys(tables.column("fuxi.job_started", "job").tolist(), "waiting for its workers to come up")
-    up = dict.fromkeys(tables.column("fuxi.app_started", "app").tolist(), "its master is locating its input")
-    backing_off = rows(tables.columns("fuxi.job_open"), is_backing_off=True).get("job", ())
+    started = dict.fromkeys(tables.read_column("fuxi.job_started", "job").tolist(), "waiting for its workers to come up")
+    up = dict.fromkeys(tables.read_column("fuxi.app_started", "app").tolist(), "its master is locating its input")
+    backing_off = select_rows(tables.columns("fuxi.job_open"), is_backing_off=True).get("job", ())
     return up | started | dict.fromkeys(map(str, backing_off), "waiting for its retry delay (fuxi.jobs.backoff)")
 
 
-def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
+def _find_last_progress_s(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
     """The time of the last progress of each job; ``since_s``: the jobs and their submission times."""
-    last = dict(since_s)
-    for kind, name in _MOVES.items() if last else ():
+    progress_s = dict(since_s)
+    for kind, name in _MOVES.items() if progress_s else ():
         columns = tables.columns(kind)
         if columns:
-            mine = np.isin(columns[name].astype(str), list(since_s))
-            for job, time_s in zip(columns[name][mine].tolist(), columns["time_s"][mine].tolist(), strict=True):
-                last[job] = max(last[job], time_s)
-    return last
+            is_selected = np.isin(columns[name].astype(str), list(since_s))
+            for job, time_s in zip(
+                columns[name][is_selected].tolist(), columns["time_s"][is_selected].tolist(), strict=True
+            ):
+                progress_s[job] = max(progress_s[job], time_s)
+    return progress_s
 
 
 def _find_stalled_services(
@@ -111,12 +113,12 @@ def _find_stalled_services(
         since_s, reason, _ = wanted.get(app, (0.0, "", False))
         gaps = list_unserved(tables, app)
         # A service that serves everything without the workers of lost machines is only degraded.
-        is_blocked = gaps or not all(rows(tables.columns("fuxi.units_wanted"), app=app).get("awaits_machines", ()))
+        is_blocked = gaps or not all(select_rows(tables.columns("fuxi.units_wanted"), app=app).get("awaits_machines", ()))
         if reason and since_s < before_s and is_blocked:
             yield app, since_s, f"waiting for {reason}"
         elif gaps and min(gaps) < before_s:
             yield app, min(gaps), no_master or f"partitions that no worker serves: {len(gaps)}"
-        elif submitted_s < before_s and app not in tables.column("fuxi.service_started", "app").tolist():
+        elif submitted_s < before_s and app not in tables.read_column("fuxi.service_started", "app").tolist():
             yield app, submitted_s, no_master or "waiting for its master to come up"
 
 

@@ -17,14 +17,14 @@ from feitian_sim.runtime.subsystem import (
     one_per_rack,
     resolve_reference,
 )
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi.config import FuxiConfig
     from feitian_sim.runtime.cell_context import CellContext
 
 
-def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
+def _list_features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
     if len(config.schedule.groups) > 1:
         yield "fuxi-groups"
     if config.is_served_in_order:
@@ -59,7 +59,7 @@ FUXI = Subsystem(
             "Jobs failed",
             if_positive=("fuxi.job_completion_s.count", "fuxi.job_completion_s.open", "fuxi.jobs_failed_count"),
         ),
-        if_positive(
+        show_if_positive(
             "fuxi.backups_count",
             "Backup instances started",
             note="A backup instance is a second attempt that runs beside a slow instance of a task.",
@@ -72,7 +72,7 @@ FUXI = Subsystem(
         ),
     ),
     build=_build,
-    invariants="feitian_sim.fuxi.invariants:invariants",
+    invariants="feitian_sim.fuxi.invariants:create_invariants",
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("simulated_masters", place=3, has_first_leader=True),
@@ -146,7 +146,7 @@ FUXI = Subsystem(
             noun="job",
             needs=("fuxi",),
             metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
-            classes="feitian_sim.fuxi.loads.custom_classes:of_jobs",
+            classes="feitian_sim.fuxi.loads.custom_classes:list_job_load_classes",
         ),
         LoadKind(
             "feitian_sim.fuxi.loads.config:FuxiTraceLoad",
@@ -162,10 +162,10 @@ FUXI = Subsystem(
             kind="fuxi-service",
             needs=("fuxi", "pangu"),
             metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
-            classes="feitian_sim.fuxi.loads.custom_classes:of_service",
+            classes="feitian_sim.fuxi.loads.custom_classes:list_service_classes",
         ),
     ),
-    features=_features,
+    features=_list_features,
     health=lambda cell: cell.inspect_health(),
     periods="feitian_sim.fuxi.periods:list_periods",
     diagnose="feitian_sim.fuxi.diagnostics:diagnose",

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from feitian_sim.kernel import Fact, fact
 
 
-def amounts_of(vector: Iterable[int]) -> str:
+def format_amounts(vector: Iterable[int]) -> str:
     """Format a resource vector as comma-separated amounts."""
     return ",".join(map(str, vector))
 

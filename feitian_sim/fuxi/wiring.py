@@ -25,10 +25,10 @@ from feitian_sim.fuxi.observer.losses import LossFilter
 from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.sampling import Sampling
 from feitian_sim.fuxi.operator import FuxiOperator
-from feitian_sim.fuxi.packages.pangu_source import package_path
+from feitian_sim.fuxi.packages.pangu_source import format_package_path
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, ENDED, FIRST_CLIENT_PORT, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.resources import Vector
-from feitian_sim.fuxi.scheduler.config import fairness_from
+from feitian_sim.fuxi.scheduler.config import build_fairness_policy
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.fuxi.service.application import ServiceApplication
 from feitian_sim.fuxi.service.shared import ServiceCell
@@ -55,7 +55,7 @@ class FuxiCell:
     """A Fuxi deployment. ``kinds``: the kinds of applications that it runs; by default jobs and services."""
 
     def __init__(self, context: CellContext, config: FuxiConfig, kinds: Kinds | None = None) -> None:
-        config = config.in_cluster(context.datacenter.config)
+        config = config.adapt_to_cluster(context.datacenter.config)
         self._sim = sim = context.sim
         self._datacenter = datacenter = context.datacenter
         self._kuafu = context.kuafu
@@ -98,10 +98,10 @@ class FuxiCell:
         datacenter.on_change(heartbeats.review)
         context.daemons += [daemon for host in self.machines for daemon in host.daemons]
         context.leaders[MASTER_ROLE] = lambda: self.serving_machine
-        context.applications[WORKER_ROLE] = self._machines_with_workers
+        context.applications[WORKER_ROLE] = self._list_worker_machines
         context.applications[APPLICATION_ROLE] = self._find_master_machines
         names = config.resources.dimensions.names
-        capacities = [self.capacity_of(host.machine) for host in self.machines]
+        capacities = [self.compute_capacity(host.machine) for host in self.machines]
         self._sampling = sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
         WorkerIsolation(datacenter, self._kuafu, nuwa.group, self.machines)
         self._start()
@@ -147,10 +147,10 @@ class FuxiCell:
 
     def _create_kinds(self, context: CellContext) -> Kinds:
         config = self.config
-        capacities = [config.resources.capacity(kind.machine) for kind in context.datacenter.config.kinds]
+        capacities = [config.resources.compute_capacity(kind.machine) for kind in context.datacenter.config.kinds]
         jobs = JobApplication(context.datacenter, config.jobs, capacities, context.programs)
         self.contents = jobs.cell.files
-        fairness = self._policies["fairness"] or fairness_from(config.schedule.fairness)
+        fairness = self._policies["fairness"] or build_fairness_policy(config.schedule.fairness)
         jobs.cell.reports_progress = config.jobs.track_instances or fairness.needs_progress
         return {
             "job": jobs,
@@ -163,13 +163,13 @@ class FuxiCell:
         nuwa.make(EPOCH, b"1")
         nuwa.make(DISABLED)
 
-    def _machines_with_workers(self) -> dict[str, list[str]]:
-        found: dict[str, list[str]] = {}
+    def _list_worker_machines(self) -> dict[str, list[str]]:
+        machines_by_app: dict[str, list[str]] = {}
         for host in self.machines:
             for app in host.table.apps.values():
                 if any(worker.owner is not None for worker in app.workers.values()):
-                    found.setdefault(app.name, []).append(host.machine.name)
-        return found
+                    machines_by_app.setdefault(app.name, []).append(host.machine.name)
+        return machines_by_app
 
     def _find_master_machines(self) -> dict[str, list[str]]:
         found: dict[str, list[str]] = {}
@@ -187,8 +187,8 @@ class FuxiCell:
             identities=self._identities,
             config=self.config,
             kinds=self._kinds,
-            capacity_of=self.capacity_of,
-            directory=self._election.directory_on,
+            capacity_of=self.compute_capacity,
+            directory=self._election.create_directory,
             nuwa=nuwa.client,
             pangu=pangu.client_of if pangu is not None else None,
             leader=self.active_master,
@@ -214,14 +214,14 @@ class FuxiCell:
         for name, package in self.config.packages.items():
             for copy in range(package.copies):
                 yield from write_initial_file(
-                    self._sim, client, package_path(name, copy), package.size, self.config.retry
+                    self._sim, client, format_package_path(name, copy), package.size, self.config.retry
                 )
 
     # Making masters
 
-    def capacity_of(self, machine: Machine) -> Vector:
+    def compute_capacity(self, machine: Machine) -> Vector:
         """The resources that a machine offers."""
-        return self.config.resources.capacity(machine.config)
+        return self.config.resources.compute_capacity(machine.config)
 
     def _create_scheduler(self) -> Scheduler:
         return Scheduler(
@@ -234,7 +234,7 @@ class FuxiCell:
         )
 
     def _create_core(self, recovered: Recovered, epoch: int, now_ns: int) -> Master:
-        capacities = [self.capacity_of(machine) for machine in self._datacenter.machines]
+        capacities = [self.compute_capacity(machine) for machine in self._datacenter.machines]
         return Master(
             config=self.config,
             places=self._places,
@@ -261,12 +261,14 @@ class FuxiCell:
         self._clients += 1
         name = f"fuxi.client.{user}#{self._clients}"
         owner = owner or self._sim.owner(name)
-        endpoint = self._kuafu.endpoint(owner, machine, FIRST_CLIENT_PORT + self._clients, self._identities.user(user))
-        return FuxiClient(endpoint, self._election.directory_on(machine), user, self.config)
+        endpoint = self._kuafu.open_endpoint(
+            owner, machine, FIRST_CLIENT_PORT + self._clients, self._identities.issue_for_user(user)
+        )
+        return FuxiClient(endpoint, self._election.create_directory(machine), user, self.config)
 
-    def operator(self, endpoint: Endpoint) -> FuxiOperator:
+    def create_operator(self, endpoint: Endpoint) -> FuxiOperator:
         """Create an operator client that uses ``endpoint``, whose credential must permit operator calls."""
-        return FuxiOperator(endpoint, self._election.directory_on(endpoint.machine), self.config)
+        return FuxiOperator(endpoint, self._election.create_directory(endpoint.machine), self.config)
 
     def get_known_apps(self) -> Mapping[str, object] | None:
         """Every application that the serving FuxiMaster knows, also ended ones; None while none serves."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-from feitian_sim.fuxi.messages import per_item
+from feitian_sim.fuxi.messages import compute_message_bytes
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.kernel import record
 
@@ -43,7 +43,7 @@ class StartWorkers:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(512, len(self.workers), 8) + 96 * len(self.work)
+        return compute_message_bytes(512, len(self.workers), 8) + 96 * len(self.work)
 
 
 @record
@@ -61,7 +61,7 @@ class StopWorkers:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.workers) + len(self.unused), 8)
+        return compute_message_bytes(128, len(self.workers) + len(self.unused), 8)
 
 
 @record
@@ -79,7 +79,7 @@ class WorkersReady:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.workers), 8)
+        return compute_message_bytes(128, len(self.workers), 8)
 
 
 #: The reason for the end of a process that was given up after ``fuxi.probe_timeout``.
@@ -106,7 +106,7 @@ class WorkersGone:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.workers), 8)
+        return compute_message_bytes(128, len(self.workers), 8)
 
 
 @record
@@ -131,7 +131,7 @@ class Assign:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.work), 96) + 12 * len(self.forget)
+        return compute_message_bytes(128, len(self.work), 96) + 12 * len(self.forget)
 
 
 @record
@@ -163,7 +163,7 @@ class Results:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.results), 96) + 20 * len(self.unstarted)
+        return compute_message_bytes(128, len(self.results), 96) + 20 * len(self.unstarted)
 
 
 @record
@@ -177,7 +177,7 @@ class Forget:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(64, len(self.pieces), 12)
+        return compute_message_bytes(64, len(self.pieces), 12)
 
 
 @record
@@ -191,7 +191,7 @@ class Recall:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(64, len(self.workers), 8)
+        return compute_message_bytes(64, len(self.workers), 8)
 
 
 @record
@@ -227,4 +227,4 @@ class WorkerList:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.workers) + len(self.kept), 64)
+        return compute_message_bytes(128, len(self.workers) + len(self.kept), 64)

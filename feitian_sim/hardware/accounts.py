@@ -79,7 +79,7 @@ class DiskAccount:
     def record_transfer(self, owner: Owner | None, size_bytes: int) -> None:
         """Charge a completed transfer that the disk served as a single request."""
         self.bulk_bytes += size_bytes
-        self._machine.of_disk_user(owner).disk_bytes += size_bytes
+        self._machine.get_disk_account(owner).disk_bytes += size_bytes
 
     def on_job_started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
@@ -180,7 +180,7 @@ class MachineAccount:
         """Return the usage counters of the process to which ``owner`` belongs."""
         return self._owners.get(owner) or self._register(owner)
 
-    def of_disk_user(self, owner: Owner | None) -> ProcessAccount:
+    def get_disk_account(self, owner: Owner | None) -> ProcessAccount:
         """Return the counters to charge for ``owner``'s disk transfers; the storage role's if it is remote."""
         account = self.process("") if owner is None else self.of(owner)
         return self.process(self._machine.storage_role) if account is self.processes.get("") else account
@@ -231,7 +231,7 @@ class MachineAccount:
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
         if transfer.disks:
-            transfer.process = self.of_disk_user(flow.owner)
+            transfer.process = self.get_disk_account(flow.owner)
         else:
             transfer.process = self.process("") if flow.owner is None else self.of(flow.owner)
         self.flows[flow] = transfer

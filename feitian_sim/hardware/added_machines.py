@@ -15,7 +15,7 @@ from feitian_sim.kernel import ScenarioError
 _UNNAMED_KIND = "existing"
 
 
-def kind_to_add(cluster: ClusterConfig, name: str | None) -> Kind:
+def resolve_kind_to_add(cluster: ClusterConfig, name: str | None) -> Kind:
     """Return the kind with this name, or that of the last machine with disks. Raises ScenarioError."""
     if name is None:
         kinds = [cluster.kinds[number] for _, filling in cluster.inventory.racks for number, _ in filling]
@@ -42,14 +42,14 @@ def install_added(cluster: ClusterConfig) -> None:
     added = cluster.added
     if added is None:
         return
-    kind, slots = kind_to_add(cluster, added.kind), cluster.machines_per_rack
+    kind, slots = resolve_kind_to_add(cluster, added.kind), cluster.machines_per_rack
     unknown_racks = cluster.unknown_racks
     is_rack_unknown = len(unknown_racks) == len(cluster.rack_names)
     if is_rack_unknown and added.racks:
         raise ScenarioError(
             f"the size of a rack is unknown, since {cluster.explain_unknown_racks()}, or write cluster.added.machines"
         )
-    zones = _racks_by_zone(cluster)
+    zones = _group_racks_by_zone(cluster)
     names = {*cluster.rack_names, *zones}
     sizes: Counter[str] = Counter()
     for zone, racks in zones.items():
@@ -83,7 +83,7 @@ def install_added(cluster: ClusterConfig) -> None:
         cluster.drop_fill()
 
 
-def _racks_by_zone(cluster: ClusterConfig) -> dict[str, dict[str, list[ListedMachine]]]:
+def _group_racks_by_zone(cluster: ClusterConfig) -> dict[str, dict[str, list[ListedMachine]]]:
     """Return the machines by zone and rack. Without zones, the only zone is ``""``."""
     zone_of = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True))
     zone_names = cluster.zone_names or ("",)

@@ -36,13 +36,13 @@ class Reading:
         """Its rate, in parts per billion of simulated time."""
         return self._pieces[-1][1]
 
-    def at(self, time_ns: int) -> int:
+    def read_at(self, time_ns: int) -> int:
         """The reading at a simulated time, in whole nanoseconds, rounded down."""
         piece = bisect_right(self._since_ns, time_ns) - 1
         shown_ns, rate_ppb = self._pieces[piece]
         return shown_ns + (time_ns - self._since_ns[piece]) * rate_ppb // TRUE_RATE_PPB
 
-    def when(self, reading_ns: int) -> int | None:
+    def find_time_ns(self, reading_ns: int) -> int | None:
         """Return the first simulated time at which the clock shows at least ``reading_ns``, or None if never.
 
         Assumes that the clock never goes back. Before the start, the reading equals simulated time.
@@ -93,28 +93,28 @@ class MachineClock:
     @property
     def monotonic_ns(self) -> int:
         """Nanoseconds since the start, by this clock."""
-        return self._sim.now if self.is_true else self._monotonic.at(self._sim.now)
+        return self._sim.now if self.is_true else self._monotonic.read_at(self._sim.now)
 
     @property
     def wall_ns(self) -> int:
         """The time of day, in nanoseconds since the start of the simulation, by this clock."""
-        return self._sim.now if self.wall_is_true else self._wall.at(self._sim.now)
+        return self._sim.now if self.wall_is_true else self._wall.read_at(self._sim.now)
 
-    def until(self, reading_ns: int) -> int | None:
+    def find_time_ns(self, reading_ns: int) -> int | None:
         """Return the simulated time at which the monotonic clock shows ``reading_ns``; None if it never does."""
-        return reading_ns if self.is_true else self._monotonic.when(reading_ns)
+        return reading_ns if self.is_true else self._monotonic.find_time_ns(reading_ns)
 
-    def timer(self, owner: Owner, reading_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
+    def start_timer(self, owner: Owner, reading_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
         """Set a timer that fires when the monotonic clock reaches ``reading_ns``; inactive if the clock is stopped.
 
         The timer is valid only until the clock's rate changes, so the caller must reset it from :meth:`on_change`.
         """
-        time_ns = self.until(reading_ns)
+        time_ns = self.find_time_ns(reading_ns)
         if time_ns is None:
             return Timer(None, (), owner)
         if self._sim.delays:
             time_ns += self._sim.get_injected_delay_ns("timer", self._machine, max(time_ns, self._sim.now))
-        return owner.timer(max(0, time_ns - self._sim.now), callback, *args)
+        return owner.start_timer(max(0, time_ns - self._sim.now), callback, *args)
 
     def on_change(self, owner: Owner, callback: Callable[[], object]) -> None:
         """Call ``callback()`` after each change of the monotonic reading's rate or value, while ``owner`` is alive."""
@@ -128,13 +128,13 @@ class MachineClock:
         """Step the wall clock forwards by ``by_ns``, or backwards if the value is negative."""
         self.wall_is_true = False
         now_ns = self._sim.now
-        self._wall.advance(now_ns, self._wall.at(now_ns) + by_ns, self._wall.rate_ppb)
+        self._wall.advance(now_ns, self._wall.read_at(now_ns) + by_ns, self._wall.rate_ppb)
 
     def set_wall_rate(self, rate_ppb: int) -> None:
         """Change the rate of the wall reading from now on, in parts per billion; 0 stops it."""
         self.wall_is_true = False
         now_ns = self._sim.now
-        self._wall.advance(now_ns, self._wall.at(now_ns), rate_ppb)
+        self._wall.advance(now_ns, self._wall.read_at(now_ns), rate_ppb)
 
     def set_rate(self, rate_ppb: int, *, jump_ns: int = 0) -> None:
         """Change the monotonic reading's rate from now on, in parts per billion; it may jump forwards first."""
@@ -144,7 +144,7 @@ class MachineClock:
             self.is_true = False
             self._announce()
         now_ns = self._sim.now
-        self._monotonic.advance(now_ns, self._monotonic.at(now_ns) + jump_ns, rate_ppb)
+        self._monotonic.advance(now_ns, self._monotonic.read_at(now_ns) + jump_ns, rate_ppb)
         self._sim.emit(ClockChanged(self._machine, rate_ppb, jump_ns))
         for listener in list(self._listeners):
             listener()

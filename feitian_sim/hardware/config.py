@@ -18,7 +18,14 @@ from pydantic import (
 from pydantic_core import PydanticKnownError
 
 from feitian_sim.hardware.disk.models import DISKS, DiskConfig, DiskGroup, check_disk
-from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachine, ListedMachines, inventory_of, problem_of_kinds
+from feitian_sim.hardware.inventory import (
+    Inventory,
+    Kind,
+    ListedMachine,
+    ListedMachines,
+    build_inventory,
+    explain_kind_mismatch,
+)
 from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork, ZonesConfig
 from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
@@ -215,7 +222,7 @@ class MachineList(StrictModel):
 
     @field_validator("exclude", mode="before")
     @classmethod
-    def _names_from_name(cls, names: Any) -> Any:
+    def _wrap_single_name(cls, names: Any) -> Any:
         return (names,) if isinstance(names, str) else names
 
     def __hash__(self) -> int:
@@ -434,12 +441,12 @@ class ClusterConfig(StrictModel):
         return VariationConfig(**VARIATIONS[self.variation]) if isinstance(self.variation, str) else self.variation
 
     @field_serializer("racks")
-    def _racks_as_stated(self, racks: int) -> int:
+    def _subtract_added_racks(self, racks: int) -> int:
         return racks - self._added_racks
 
     @model_validator(mode="before")
     @classmethod
-    def _size_is_required_without_a_list(cls, keys: Any) -> Any:
+    def _require_size_without_list(cls, keys: Any) -> Any:
         if isinstance(keys, dict) and keys.get("machine_list") is None:
             return {"racks": _MISSING, "machines_per_rack": _MISSING, **keys}
         return keys
@@ -453,19 +460,19 @@ class ClusterConfig(StrictModel):
 
     @field_validator("network", mode="after")
     @classmethod
-    def _zones_need_a_tree(cls, network: Any, about: ValidationInfo) -> Any:
+    def _reject_fat_tree_with_zones(cls, network: Any, about: ValidationInfo) -> Any:
         if isinstance(network, FatTreeNetwork) and about.data.get("zones") is not None:
             raise ValueError(FAT_TREE_WITH_ZONES)
         return network
 
     @field_validator("zones", mode="before")
     @classmethod
-    def _zones_from_count(cls, zones: Any) -> Any:
+    def _expand_zone_count(cls, zones: Any) -> Any:
         return {"count": zones} if isinstance(zones, int) else zones
 
     @field_validator("machines", mode="before")
     @classmethod
-    def _kinds_start_as_machine(cls, kinds: Any, about: ValidationInfo) -> Any:
+    def _fill_kind_defaults(cls, kinds: Any, about: ValidationInfo) -> Any:
         """Fill in each machine kind's unspecified hardware keys from ``cluster.machine``."""
         common = about.data.get("machine")
         if common is None or not isinstance(kinds, list | tuple):
@@ -475,18 +482,18 @@ class ClusterConfig(StrictModel):
 
     @field_validator("machines", mode="after")
     @classmethod
-    def _kinds_fill_the_racks(
+    def _check_kinds_fill_racks(
         cls, kinds: tuple[MachineKind, ...] | None, about: ValidationInfo
     ) -> tuple[MachineKind, ...] | None:
         racks, per_rack = about.data.get("racks"), about.data.get("machines_per_rack")
-        problem = problem_of_kinds(kinds, racks, per_rack) if kinds is not None else ""
+        problem = explain_kind_mismatch(kinds, racks, per_rack) if kinds is not None else ""
         if problem:
             raise ValueError(problem)
         return kinds
 
     @field_validator("machine_list", mode="after")
     @classmethod
-    def _machines_are_given_once(cls, listed: MachineList | None, about: ValidationInfo) -> MachineList | None:
+    def _check_machines_given_once(cls, listed: MachineList | None, about: ValidationInfo) -> MachineList | None:
         if listed is not None and any(kind.racks != 0 for kind in about.data.get("machines") or ()):
             raise ValueError(
                 "cluster.machines says already which machines there are: leave one of the two out, or write racks: 0 "
@@ -598,7 +605,7 @@ class ClusterConfig(StrictModel):
     @property
     def inventory(self) -> Inventory:
         """Every server with its kind, rack by rack."""
-        return inventory_of(self.racks, self.machines_per_rack, self.machine, self.machines, self._listed)
+        return build_inventory(self.racks, self.machines_per_rack, self.machine, self.machines, self._listed)
 
     @property
     def zone_names(self) -> tuple[str, ...]:
@@ -647,7 +654,7 @@ class ClusterConfig(StrictModel):
             domains += [first + position // self.power.racks_per_domain for position, _ in enumerate(racks)]
         return tuple(domains)
 
-    def client_zone(self, client: int) -> int:
+    def compute_client_zone(self, client: int) -> int:
         """The zone index of a client machine, by its position among the clients: they take the zones in turn."""
         return client % max(1, len(self.zone_names))
 

@@ -58,9 +58,9 @@ class Cpu:
         """The number of jobs waiting for a core."""
         return self._queue.waiting
 
-    def jobs_of(self, owner: Owner) -> tuple[int, int]:
+    def count_jobs(self, owner: Owner) -> tuple[int, int]:
         """Return the numbers of an owner's running jobs and waiting jobs."""
-        return self._queue.jobs_of(owner)
+        return self._queue.count_jobs(owner)
 
     @property
     def slow_factor(self) -> float:
@@ -87,10 +87,10 @@ class Cpu:
         self._open_delays().slow_down(owner, factor)
         self._notify_pace()
 
-    def pace_of(self, owner: Owner | None) -> float:
+    def compute_slowdown(self, owner: Owner | None) -> float:
         """Factor by which the work of ``owner`` takes longer than on a healthy machine."""
-        own = self._queue.find_slowdown(owner) if self._queue.slow_owners else 1.0
-        return self._queue.slow_factor * own
+        owner_factor = self._queue.find_slowdown(owner) if self._queue.slow_owners else 1.0
+        return self._queue.slow_factor * owner_factor
 
     def is_slowed(self, owner: Owner | None) -> bool:
         """Whether a fault slows the machine or ``owner`` down."""
@@ -116,7 +116,7 @@ class Cpu:
             reported()
 
     def on_pace(self, reported: Callable[[], object]) -> None:
-        """Call ``reported()`` whenever the machine or one of its processes becomes slower or faster (:meth:`pace_of`).
+        """Call ``reported()`` whenever the speed of the machine or of a process changes (:meth:`compute_slowdown`).
 
         For work that is not queued here.
         """

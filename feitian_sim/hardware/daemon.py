@@ -266,7 +266,7 @@ class Daemon:
         if self._runaway is not None:
             self._runaway.kill()
         cpu = self.machine.cpu
-        self._runaway = runaway = self.owner.part(f"{self.owner.name} runaway")
+        self._runaway = runaway = self.owner.create_part(f"{self.owner.name} runaway")
         # A scheduler gives each process its turn. Jobs here keep their core to the end, so one core is left to others.
         for _ in range(min(self._runaway_cores, cpu.cores - 1)):
             cpu.submit(_ENDLESS_NS, runaway, noop)

@@ -83,7 +83,7 @@ class DataCenter:
         self.client_rack = Rack(sim, CLIENT_RACK, config.racks, NO_POWER_DOMAIN)
         #: Servers, by index.
         self.machines: tuple[Machine, ...] = ()
-        for rack, kinds, zone in zip(self.racks, config.inventory.by_rack(), config.rack_zones, strict=True):
+        for rack, kinds, zone in zip(self.racks, config.inventory.list_kinds_by_rack(), config.rack_zones, strict=True):
             self.machines += self._fill(rack, len(self.machines), kinds, [zone] * len(kinds))
         for machine, size_bytes in zip(self.machines, config.initial_used_bytes or (), strict=False):
             machine.initial_bytes = size_bytes
@@ -91,7 +91,7 @@ class DataCenter:
             machine.initial_disk_fill = fills
         #: Machines that run only clients; their indices follow those of the servers.
         clients = [Kind("", config.machine, config.client_config.machines)] * config.client_config.machines
-        client_zones = [config.client_zone(client) for client in range(len(clients))]
+        client_zones = [config.compute_client_zone(client) for client in range(len(clients))]
         self.client_machines = self._fill(self.client_rack, config.server_count, clients, client_zones)
         #: Where the scenario's one-time setup runs. Nothing takes it over, so it avoids the servers, which may be lost.
         self.setup_machine = (self.client_machines or self.machines)[0]

@@ -159,6 +159,6 @@ class LinksKeepTheirCapacity(Invariant):
             self.violate(now_ns, f"{transfer.link} completed {excess}")
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of the hardware model."""
     return [DisksKeepTheirLimits(), ReadsAreCovered(), LinksKeepTheirCapacity()]

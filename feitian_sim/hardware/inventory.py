@@ -104,7 +104,7 @@ class Inventory:
         servers = sum(kind.count for kind, has_disks in zip(self.kinds, stores, strict=True) if has_disks)
         return servers, sum(racks for racks, filling in self.racks if any(stores[number] for number, _ in filling))
 
-    def by_rack(self) -> Iterator[list[Kind]]:
+    def list_kinds_by_rack(self) -> Iterator[list[Kind]]:
         """For each rack the kind of each machine, in order."""
         for racks, filling in self.racks:
             for _ in range(racks):
@@ -113,7 +113,7 @@ class Inventory:
     def list_servers(self) -> Iterator[tuple[str, Kind]]:
         """The name and the kind of each server, by index."""
         names = iter(self.names)
-        for rack, kinds in enumerate(self.by_rack()):
+        for rack, kinds in enumerate(self.list_kinds_by_rack()):
             for position, kind in enumerate(kinds):
                 yield next(names, None) or f"r{rack}/m{position}", kind
 
@@ -124,7 +124,7 @@ def matches(pattern: str, name: str, kind: str) -> bool:
 
 
 @lru_cache(maxsize=64)
-def inventory_of(
+def build_inventory(
     racks: int,
     machines_per_rack: int,
     machine: MachineConfig,
@@ -137,22 +137,22 @@ def inventory_of(
     kinds = tuple(kind for kind in kinds or () if kind.racks != 0)
     if not kinds:
         return Inventory((Kind("", machine, racks * machines_per_rack),), ((racks, ((0, machines_per_rack),)),))
-    found: list[tuple[int, Filling]] = []
+    fillings: list[tuple[int, Filling]] = []
     shared: list[tuple[int, int]] = []
     taken = sum(kind.per_rack or 0 for kind in kinds if kind.racks is None)
     for number, kind in enumerate(kinds):
         if kind.racks is not None:
-            found.append((kind.racks, ((number, kind.per_rack or machines_per_rack),)))
+            fillings.append((kind.racks, ((number, kind.per_rack or machines_per_rack),)))
         else:
             shared.append((number, kind.per_rack or machines_per_rack - taken))
     if shared:
-        found.append((racks - sum(count for count, _ in found), tuple(shared)))
+        fillings.append((racks - sum(count for count, _ in fillings), tuple(shared)))
     counts = [0] * len(kinds)
-    for several, filling in found:
+    for several, filling in fillings:
         for number, count in filling:
             counts[number] += several * count
-    there = tuple(Kind(kind.name, kind.machine, count) for kind, count in zip(kinds, counts, strict=True))
-    return Inventory(there, tuple(found))
+    counted_kinds = tuple(Kind(kind.name, kind.machine, count) for kind, count in zip(kinds, counts, strict=True))
+    return Inventory(counted_kinds, tuple(fillings))
 
 
 def _from_list(listed: Sequence[ListedMachine]) -> Inventory:
@@ -170,12 +170,12 @@ def _from_list(listed: Sequence[ListedMachine]) -> Inventory:
     )
 
 
-def problem_of_kinds(kinds: Sequence[MachineKind], racks: int | None, machines_per_rack: int | None) -> str:
+def explain_kind_mismatch(kinds: Sequence[MachineKind], racks: int | None, machines_per_rack: int | None) -> str:
     """Explain why these machine kinds do not fill the racks exactly, and the fix; empty if they do."""
     names = [kind.name for kind in kinds]
-    twice = next((name for place, name in enumerate(names) if name in names[:place]), None)
-    if twice is not None:
-        return f"two kinds are called {twice!r}"
+    duplicate = next((name for place, name in enumerate(names) if name in names[:place]), None)
+    if duplicate is not None:
+        return f"two kinds are called {duplicate!r}"
     if not racks or not machines_per_rack or all(kind.racks == 0 for kind in kinds):
         return ""
     for kind in kinds:
@@ -184,12 +184,16 @@ def problem_of_kinds(kinds: Sequence[MachineKind], racks: int | None, machines_p
                 f"a rack has room for {pluralize(machines_per_rack, 'machine')} (machines_per_rack), and {kind.name} "
                 f"wants {kind.per_rack} in each"
             )
-    own = sum(kind.racks or 0 for kind in kinds)
+    dedicated_racks = sum(kind.racks or 0 for kind in kinds)
     shared = [kind for kind in kinds if kind.racks is None]
-    if own + bool(shared) > racks or (own < racks and not shared):
-        left = f"{racks - own} are left" if own <= racks else f"that is {own - racks} too many"
+    if dedicated_racks + bool(shared) > racks or (dedicated_racks < racks and not shared):
+        left = (
+            f"{racks - dedicated_racks} are left"
+            if dedicated_racks <= racks
+            else f"that is {dedicated_racks - racks} too many"
+        )
         remedy = "change racks, or leave it out of the kind that has the rest" if not shared else "change racks"
-        return f"the kinds with racks of their own have {own} of {pluralize(racks, 'rack')}, {left}: {remedy}"
+        return f"the kinds with racks of their own have {dedicated_racks} of {pluralize(racks, 'rack')}, {left}: {remedy}"
     open_ends = [kind.name for kind in shared if kind.per_rack is None]
     if len(open_ends) > 1:
         return f"{' and '.join(open_ends)} share racks: say per_rack, or racks, of all but one of them"

@@ -97,7 +97,10 @@ def _label_machines(cluster: ClusterConfig) -> dict[str, dict[str, tuple[str, ..
     """Return for each machine the names that it has under each key of a location."""
     rack_zones = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True))
     zones = {name: rack_zones[name.partition("/")[0]] for name, _ in cluster.inventory.list_servers()}
-    zones |= {f"{CLIENT_RACK}/m{number}": cluster.client_zone(number) for number in range(cluster.client_config.machines)}
+    zones |= {
+        f"{CLIENT_RACK}/m{number}": cluster.compute_client_zone(number)
+        for number in range(cluster.client_config.machines)
+    }
     zone_names = cluster.zone_names
     own_names = cluster.own_names
     labels: dict[str, dict[str, tuple[str, ...]]] = {}

@@ -266,7 +266,7 @@ class Machine:
         self._halt(MachineCrashed(self.name, cause))
 
     def _halt(self, what: Fact) -> None:
-        self.sim.starts(f"{self.name} is down")
+        self.sim.note_condition_start(f"{self.name} is down")
         self.up = False
         self.cpu.halt()
         for disk in self.disks:

@@ -199,7 +199,7 @@ def _place_problems(rows: Sequence[ListedMachine]) -> Iterator[tuple[int, str]]:
             yield row.line, f"the machine of line {first} is called {row.name} too: give each machine a name of its own"
 
 
-def problem_of_zones(cluster: ClusterConfig) -> str:
+def explain_zone_mismatch(cluster: ClusterConfig) -> str:
     """Explain why ``cluster.zones`` does not fit the racks, once a machine list is installed; empty if it does."""
     if cluster.zones is None:
         return ""
@@ -216,8 +216,8 @@ def problem_of_zones(cluster: ClusterConfig) -> str:
             f"{pluralize(len(names), 'zone')} need as many racks, and there are {cluster.racks}: write more "
             f"racks or fewer zones"
         )
-    if both := sorted({*names} & {*cluster.rack_names}):
-        return f"a zone and a rack are both called {both[0]}, and so would their uplinks be: rename one of them"
+    if clashing_names := sorted({*names} & {*cluster.rack_names}):
+        return f"a zone and a rack are both called {clashing_names[0]}, and so would their uplinks be: rename one of them"
     if isinstance(cluster.network, FatTreeNetwork):
         return FAT_TREE_WITH_ZONES
     seen: list[set[str]] = []
@@ -255,7 +255,7 @@ def read_machines(path: Path, common: MachineConfig, override: Mapping[str, Any]
             if kind and kinds.setdefault(kind, machine) != machine:
                 raise ValueError(f"this machine is not like the others of the kind {kind!r}: name another")
             _check_disk_names(disk_names, machine, disk_lines, line)
-            fill, of_disks = _mean_fill(fills, machine), fills if len(fills) > 1 else ()
+            fill, of_disks = _compute_mean_fill(fills, machine), fills if len(fills) > 1 else ()
             found.append(
                 ListedMachine(
                     label=label,
@@ -285,7 +285,7 @@ def read_machines(path: Path, common: MachineConfig, override: Mapping[str, Any]
     if override:
         found = _override_rows(found, override)
         kinds = {row.kind: row.machine for row in found if row.kind}
-    unnamed = _kind_names([*dict.fromkeys(row.machine for row in found if not row.kind)], kinds)
+    unnamed = _generate_kind_names([*dict.fromkeys(row.machine for row in found if not row.kind)], kinds)
     return [row if row.kind else replace(row, kind=unnamed[row.machine]) for row in found]
 
 
@@ -364,7 +364,7 @@ def _parse_fills(cell: str) -> tuple[float, ...]:
         raise ValueError(f"column fill: {format_value_error(error.errors()[0])}") from None
 
 
-def _mean_fill(fills: Sequence[float], machine: MachineConfig) -> float | None:
+def _compute_mean_fill(fills: Sequence[float], machine: MachineConfig) -> float | None:
     """Return a machine's used over raw bytes. Raises ValueError unless there is at most one fill, or one per disk."""
     if len(fills) <= 1:
         return fills[0] if fills else None
@@ -442,20 +442,22 @@ def _format(error: ErrorDetails, columns: Container[str]) -> str:
     return place + format_value_error(error)
 
 
-def _kind_names(machines: Sequence[MachineConfig], named: Mapping[str, MachineConfig]) -> dict[MachineConfig, str]:
+def _generate_kind_names(
+    machines: Sequence[MachineConfig], named: Mapping[str, MachineConfig]
+) -> dict[MachineConfig, str]:
     """Name the kinds of machines that the list leaves unnamed: ``96c-384GiB-8xV100M32``.
 
     Where that is ambiguous, the disks follow (``24c-96GiB-12x4TB``), and then a number (``24c-96GiB-12x4TB-2``).
     """
-    plain = [
+    stems = [
         f"{machine.cores}c-{format_size(machine.memory)}"
         + (f"-{machine.gpus}x{machine.gpu or 'gpu'}" if machine.gpus else "")
         for machine in machines
     ]
     taken = dict(named)
     names = {}
-    for machine, stem in zip(machines, plain, strict=True):
-        if plain.count(stem) > 1:
+    for machine, stem in zip(machines, stems, strict=True):
+        if stems.count(stem) > 1:
             size = format_rounded_size(machine.capacity_bytes // max(1, machine.disk_count)).replace(" ", "")
             stem += f"-{machine.disk_count}x{size}" if machine.disk_count else "-diskless"
         choices = (f"{stem}-{number}" if number > 1 else stem for number in count(1))

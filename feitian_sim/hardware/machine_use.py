@@ -15,8 +15,8 @@ from feitian_sim.hardware.inventory import matches
 from feitian_sim.hardware.service_queue import Job
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.portable_math import sum_sequentially
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
@@ -44,7 +44,7 @@ def emit_installed(datacenter: DataCenter) -> None:
                 gpus=of.gpus or 0,
                 disks=of.disk_count,
                 disk_bytes=of.capacity_bytes,
-                nic_bytes_per_s=bytes_per_s(of.nic),
+                nic_bytes_per_s=convert_to_bytes_per_s(of.nic),
             )
         )
 
@@ -114,8 +114,8 @@ class MachineUseSampling:
                     memory_bytes,
                     gpus / _WHOLE,
                     machine.used_bytes,
-                    plain_sum(rates.get(disk.read_link, 0.0) for disk in machine.disks),
-                    plain_sum(rates.get(disk.write_link, 0.0) for disk in machine.disks),
+                    sum_sequentially(rates.get(disk.read_link, 0.0) for disk in machine.disks),
+                    sum_sequentially(rates.get(disk.write_link, 0.0) for disk in machine.disks),
                     sent,
                     received,
                     use.cores.total / (_WHOLE * SECOND),

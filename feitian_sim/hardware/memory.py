@@ -84,7 +84,7 @@ class Memory:
         while self.used_bytes >= capacity_bytes:
             self._kill_largest()
         left_ns = -((self.used_bytes - capacity_bytes) * SECOND // speed)
-        self._timer = self._machine.sim.timer(left_ns if left_ns < SECOND else left_ns // 2, self._check)
+        self._timer = self._machine.sim.start_timer(left_ns if left_ns < SECOND else left_ns // 2, self._check)
 
     def _kill_largest(self) -> None:
         found: list[tuple[int, str, Owner]] = []

@@ -9,15 +9,15 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware.facts import RACK_UNKNOWN
-from feitian_sim.kernel.measures.columns import among
-from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.measures.columns import is_among
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, select_rows
 
 JOULES_PER_KWH = 3.6e6
 #: The facts that end work which moves data in bulk: repairs, moves, drains, jobs and replayed flows.
 _MOVES_DATA = ("pangu.repair", "pangu.move", "pangu.drained", "fuxi.app_ended", "hardware.flow")
 
 
-def machine_down_s(tables: Tables) -> Measured:
+def measure_machine_down_s(tables: Tables) -> Measured:
     """Seconds that machines spent down, added up; a machine still down at the end counts until then."""
     total_s = 0.0
     crashed, restarted = (tables.columns(f"hardware.machine_{kind}") for kind in ("crashed", "restarted"))
@@ -32,28 +32,30 @@ def machine_down_s(tables: Tables) -> Measured:
     return total_s + tables.duration_s * balance.total()
 
 
-def flow_s(tables: Tables) -> Durations | None:
+def measure_flow_s(tables: Tables) -> Durations | None:
     """Seconds that each flow took, or had taken at the end."""
-    flows = tables.settled("hardware.flow")
-    return tables.durations(flows["finish_s"] - flows["start_s"] if flows else None, "hardware.flow")
+    flows = tables.select_after_warmup("hardware.flow")
+    return tables.collect_durations(flows["finish_s"] - flows["start_s"] if flows else None, "hardware.flow")
 
 
-def flows_failed(tables: Tables) -> Measured:
+def count_failed_flows(tables: Tables) -> Measured:
     """Flows that were aborted; None when no flow was replayed."""
     failed = tables.count("hardware.flow_failed")
-    return float(failed) if failed or flow_s(tables) is not None else None
+    return float(failed) if failed or measure_flow_s(tables) is not None else None
 
 
 def sum_carried_bytes(link_class: str, tables: Tables) -> Measured:
     """Return the bytes carried by one link class after warm-up and set-up; a lower bound if work is unfinished."""
-    carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
+    carried = tables.measure_growth("hardware.traffic", "bytes", link_class=link_class)
     if carried is None:
         return None
-    if len(setup_bytes := tables.settled("hardware.setup_traffic", link_class=link_class).get("bytes", ())):
-        carried = float(rows(tables.columns("hardware.traffic"), link_class=link_class)["bytes"][-1] - max(setup_bytes))
-    unfinished = rows(tables.columns("run.unfinished"), ends_as=_MOVES_DATA)
-    finite = ("", *tables.column("run.load_complete", "load").tolist())
-    has_more = len(rows(unfinished, load=finite).get("load", ())) > 0
+    if len(setup_bytes := tables.select_after_warmup("hardware.setup_traffic", link_class=link_class).get("bytes", ())):
+        carried = float(
+            select_rows(tables.columns("hardware.traffic"), link_class=link_class)["bytes"][-1] - max(setup_bytes)
+        )
+    unfinished = select_rows(tables.columns("run.unfinished"), ends_as=_MOVES_DATA)
+    finite = ("", *tables.read_column("run.load_complete", "load").tolist())
+    has_more = len(select_rows(unfinished, load=finite).get("load", ())) > 0
     return AtLeast(carried) if has_more else tables.mark_if_unfinished(carried, "hardware.traffic")
 
 
@@ -65,7 +67,7 @@ def cross_zone_bytes(tables: Tables) -> Measured:
 
 def cross_zone_usd(tables: Tables) -> Measured:
     """Return the price of :func:`cross_zone_bytes`, in US dollars."""
-    prices = tables.column("hardware.zone_installed", "transfer_gb_usd")
+    prices = tables.read_column("hardware.zone_installed", "transfer_gb_usd")
     return _scale(cross_zone_bytes(tables), float(prices[0]) / 1e9) if len(prices) else None
 
 
@@ -75,55 +77,60 @@ def _scale(value: Measured, factor: float) -> Measured:
     return value * factor if isinstance(value, float | int) else None
 
 
-def energy_kwh(tables: Tables) -> float | None:
+def measure_energy_kwh(tables: Tables) -> float | None:
     """Energy of all machines, disks and switches after the warm-up."""
-    parts = [tables.growth("hardware.energy", "joules", part=part) for part in ("machines", "disks", "switches")]
+    parts = [tables.measure_growth("hardware.energy", "joules", part=part) for part in ("machines", "disks", "switches")]
     return None if None in parts else sum(part for part in parts if part is not None) / JOULES_PER_KWH
 
 
-def disk_use(tables: Tables) -> npt.NDArray[np.float64] | None:
+def measure_disk_use(tables: Tables) -> npt.NDArray[np.float64] | None:
     """Return each machine's disk space utilisation in the last sample; None if no machine has a working disk."""
     samples = tables.columns("hardware.disk_use")
     if not samples or not len(samples["time_s"]):
         return None
     # If all machines of a kind have left, the last sample of that kind is an earlier one than the cluster's.
-    off, on = (Counter(tables.column(f"hardware.machine_switched_{state}", "machine")) for state in ("off", "on"))
+    off, on = (Counter(tables.read_column(f"hardware.machine_switched_{state}", "machine")) for state in ("off", "on"))
     last = (samples["time_s"] == samples["time_s"][-1]) & (samples["capacity_bytes"] > 0)
-    last &= ~among(samples["machine"], off - on)
+    last &= ~is_among(samples["machine"], off - on)
     ratios: npt.NDArray[np.float64] = samples["used_bytes"][last] / samples["capacity_bytes"][last]
     return ratios if len(ratios) else None
 
 
-def _minimum(tables: Tables) -> Measured:
-    ratios = disk_use(tables)
+def _measure_min_disk_use(tables: Tables) -> Measured:
+    ratios = measure_disk_use(tables)
     return None if ratios is None else float(np.min(ratios))
 
 
-def by_kind(tables: Tables) -> dict[str, Tables]:
+def split_by_machine_kind(tables: Tables) -> dict[str, Tables]:
     """Split the fact tables by machine kind; the result is empty if the scenario names no kinds."""
     installed = tables.columns("hardware.machine_installed")
     if not installed:
         return {}
     kinds, machines = installed["machine_kind"].astype(str), installed["machine"].astype(str)
-    return {kind: tables.of_machines(machines[kinds == kind].tolist()) for kind in dict.fromkeys(kinds.tolist()) if kind}
+    return {
+        kind: tables.select_machines(machines[kinds == kind].tolist()) for kind in dict.fromkeys(kinds.tolist()) if kind
+    }
 
 
 #: For metrics all of whose facts have a ``machine``.
-MACHINE_KINDS = Kinds("machine", by_kind)
+MACHINE_KINDS = Kinds("machine", split_by_machine_kind)
 
 
-def _mean_use(column: str, of: str, tables: Tables) -> npt.NDArray[np.float64] | None:
+def _measure_mean_use(column: str, of: str, tables: Tables) -> npt.NDArray[np.float64] | None:
     """Return the time-averaged utilisation of a resource after the warm-up, for each machine that has it."""
-    whole, samples = tables.lookup("hardware.machine_installed", "machine", of), tables.columns("hardware.machine_use")
-    if not whole or not samples or not len(samples["time_s"]):
+    capacities, samples = (
+        tables.lookup("hardware.machine_installed", "machine", of),
+        tables.columns("hardware.machine_use"),
+    )
+    if not capacities or not samples or not len(samples["time_s"]):
         return None
     # Each sample has one row for each machine, in the same order.
     machines = list(dict.fromkeys(samples["machine"].tolist()))
     times, totals = samples["time_s"][:: len(machines)], samples[column].reshape(-1, len(machines))
     shares = [
-        min(1.0, tables.per_s(total[-1] - np.interp(tables.warmup_s, times, total)) / whole[machine])
+        min(1.0, tables.compute_per_s(total[-1] - np.interp(tables.warmup_s, times, total)) / capacities[machine])
         for machine, total in zip(machines, totals.T, strict=True)
-        if whole.get(machine)
+        if capacities.get(machine)
     ]
     return np.array(shares, dtype=np.float64) if shares else None
 
@@ -134,7 +141,7 @@ def _use(what: str, column: str, of: str, noun: str) -> Metric:
         "ratio",
         f"Share in use of the {noun} of each machine that cluster.sample_machines names: the time average after the "
         f"warm-up (hardware.machine_use: {column}).",
-        partial(_mean_use, column, of),
+        partial(_measure_mean_use, column, of),
         label=f"{noun} in use, by machine",
         category="share",
         statistics=True,
@@ -158,7 +165,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time that machines were down, summed over all machines: from hardware.machine_crashed to "
         "hardware.machine_restarted or the end of the run.",
-        machine_down_s,
+        measure_machine_down_s,
         label="total machine downtime",
         category="failure",
         better="lower",
@@ -198,7 +205,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from start to finish of each flow of a replayed trace (hardware.flow: finish_s - start_s) published "
         "after the warm-up. A flow that had not finished counts with the time until the end of the run.",
-        flow_s,
+        measure_flow_s,
         label="flow completion time",
         category="duration",
         better="lower",
@@ -209,7 +216,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.flows_failed_count",
         "",
         "Flows of a replayed trace that were aborted, for example because a machine crashed (hardware.flow_failed).",
-        flows_failed,
+        count_failed_flows,
         label="aborted flows",
         category="failure",
         better="lower",
@@ -271,7 +278,7 @@ METRICS: tuple[Metric, ...] = (
         "Energy that machines, disks and switches used after the warm-up (hardware.energy), without GPUs, client "
         "machines and cooling. cluster.machine.power, the disks' watts and cluster.network.switch_watts say what each "
         "draws.",
-        energy_kwh,
+        measure_energy_kwh,
         label="cluster energy",
         category="total",
         measured_with=("hardware.energy",),
@@ -281,7 +288,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.disk_use_ratio",
         "ratio",
         "Used bytes over capacity of the working disks of each machine, in the last sample of hardware.disk_use.",
-        disk_use,
+        measure_disk_use,
         label="disk space in use, by machine",
         category="share",
         statistics=True,
@@ -291,7 +298,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.disk_use_min_ratio",
         "ratio",
         "The lowest hardware.disk_use_ratio of all machines.",
-        _minimum,
+        _measure_min_disk_use,
         label="disk use of the emptiest machine",
         category="share",
         kinds=MACHINE_KINDS,

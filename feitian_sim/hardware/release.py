@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.kernel import record
-from feitian_sim.kernel.versions import version_numbers
+from feitian_sim.kernel.versions import parse_version
 
 
 @record
@@ -53,7 +53,7 @@ class Release:
         """Whether its processes can read the messages of a process that runs ``other``."""
         if self.understands is None or other.module != self.module or other.version in self.understands:
             return True
-        return version_numbers(other.version) >= version_numbers(self.version)
+        return parse_version(other.version) >= parse_version(self.version)
 
 
 #: What runs where no version was ever installed.

@@ -57,7 +57,7 @@ def _interleave(groups: Sequence[Sequence[T]]) -> list[T]:
     return [group[turn] for turn in range(max(map(len, groups), default=0)) for group in groups if turn < len(group)]
 
 
-def best_replacement(
+def choose_replacement(
     candidates: Iterable[Machine], members: Sequence[Machine], lost: Machine | None = None
 ) -> Machine | None:
     """Choose the machine for a new member beside the remaining ``members``; None if there are no candidates.

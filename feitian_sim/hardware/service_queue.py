@@ -41,7 +41,7 @@ class Job:
     #: Its place among waiting jobs, set by a queue that orders them.
     rank: float = field(init=False)
 
-    def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
+    def get_carried_event(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the owner's name and the completion callback with its arguments, for event traces."""
         return self.owner.name, self.callback, self.args
 
@@ -99,7 +99,7 @@ class ServiceQueue:
         """The oldest job, in service or waiting; None if there is none."""
         return next(iter(self._served), self._waiting[0] if self._waiting else None)
 
-    def jobs_of(self, owner: Owner) -> tuple[int, int]:
+    def count_jobs(self, owner: Owner) -> tuple[int, int]:
         """Return the numbers of an owner's jobs in service and waiting."""
         served, waiting = (sum(job.owner is owner for job in jobs) for jobs in (self._served, self._waiting))
         return served, waiting

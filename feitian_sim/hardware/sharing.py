@@ -48,7 +48,7 @@ from feitian_sim.hardware.turns import (
     take_turn,
 )
 from feitian_sim.kernel import SECOND, Size, StrictModel
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.settings.marks import Acts
 
 if TYPE_CHECKING:
@@ -109,7 +109,7 @@ class SharingConfig(StrictModel):
         "a NIC (GSO_MAX_SIZE, tcp_tso_autosize).",
     )
 
-    def weight(self, traffic_class: TrafficClass) -> float:
+    def compute_weight(self, traffic_class: TrafficClass) -> float:
         """Return a traffic class's weight relative to ``normal``; 1 if traffic classes are disabled."""
         return float(getattr(self, traffic_class)) / self.normal if self.classes else 1.0
 
@@ -150,7 +150,7 @@ class SharedLink:
         self._link = link
         self._piece_bytes = piece_bytes
         self.has_classes = config.classes
-        self._online = config.weight("online")
+        self._online = config.compute_weight("online")
         #: Classes of the bulk transfers on the link, by slot. While it is empty, small requests never wait here.
         self.flows: dict[int, TrafficClass] = {}
         # Sizes of the transfers that are smaller than a piece, by slot.
@@ -192,7 +192,7 @@ class SharedLink:
 
     def end_ns(self) -> int:
         """When the last of the bulk transfers ends, if nothing changes."""
-        return self._engine.last_finish_ns(self._link, self.flows)
+        return self._engine.estimate_last_finish_ns(self._link, self.flows)
 
     def predict_wait_ns(self, bulk_ns: int, start_ns: int, end_ns: int = NEVER) -> int:
         """Return what :meth:`wait_ns` would, and record nothing."""
@@ -244,7 +244,7 @@ class SharedLink:
         weights = self._engine.weights
         if self._only_class is not None:
             return weights[self._only_class] / self._online
-        return plain_sum(map(weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
+        return sum_sequentially(map(weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
 
     def _check(self) -> None:
         engine = self._engine
@@ -257,7 +257,7 @@ class SharedLink:
             self._data_ratio = max(0.0, 1.0 - engine.sum_seek_rates(self._link) / rate)
             piece_bytes: float = self._piece_bytes
             for slot, size_bytes in self._short.items():
-                piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)
+                piece_bytes -= (self._piece_bytes - size_bytes) * (engine.get_rate(slot) / rate)
             self.piece_ns = max(1, int(self._limit_piece_bytes(piece_bytes, capacity) / capacity * SECOND))
 
     def _limit_piece_bytes(self, piece_bytes: float, capacity: float) -> float:
@@ -339,7 +339,7 @@ class SharedNetworkLink(SharedLink):
         """Whether no bulk transfer crosses both links."""
         return self.flows.keys().isdisjoint(other.flows)
 
-    def piece_wait_ns(self, arrival_ns: int, start_ns: int) -> int:
+    def compute_piece_wait_ns(self, arrival_ns: int, start_ns: int) -> int:
         """Return how long a message waits for pieces beyond ``start_ns``, when the messages before it have ended."""
         if arrival_ns < self.first_piece_ns or (start_ns > arrival_ns and self.has_classes):
             return 0

@@ -127,7 +127,7 @@ class Utilization:
         if self._paused is not None:
             (measured_ns, busy_s), now_ns = self._paused, self._datacenter.sim.now
             self._idle_s = {
-                channel: total_s - busy_s.get(channel, 0.0) for channel, total_s in self._busy_s(now_ns).items()
+                channel: total_s - busy_s.get(channel, 0.0) for channel, total_s in self._measure_busy_s(now_ns).items()
             }
             self._idle_ns, self._paused = now_ns - measured_ns, None
 
@@ -135,7 +135,7 @@ class Utilization:
         """Return the time and the busy seconds up to ``time_ns``, both without pauses."""
         if self._paused is not None:
             return self._paused
-        busy_s = self._busy_s(time_ns)
+        busy_s = self._measure_busy_s(time_ns)
         for channel, idle_s in self._idle_s.items():
             busy_s[channel] -= idle_s
         return time_ns - self._idle_ns, busy_s
@@ -243,7 +243,7 @@ class Utilization:
         for name, count in sim.counts.items():
             yield (name, "", _TOTAL), count
 
-    def _busy_s(self, time_ns: int) -> _BusySeconds:
+    def _measure_busy_s(self, time_ns: int) -> _BusySeconds:
         """Return the busy seconds so far by (resource type, name, channel).
 
         A channel is, for example, one direction of a link. For a pool of cores or threads the value is the mean per
@@ -252,38 +252,38 @@ class Utilization:
         datacenter = self._datacenter
         network = datacenter.network
         by_link = self._by_link()
-        found: defaultdict[tuple[str, str, int], float] = defaultdict(float)
+        busy_seconds: defaultdict[tuple[str, str, int], float] = defaultdict(float)
         spare_s = self._spare_s()
         for key, total in self._read_meters():
-            found[key] += total
+            busy_seconds[key] += total
         for name, absent_ns in self._absences.measure_ns(time_ns).items():
-            found["", name, _ABSENT] = absent_ns / SECOND
+            busy_seconds["", name, _ABSENT] = absent_ns / SECOND
         for machine in (*datacenter.machines, *datacenter.client_machines):
-            sent_ns, received_ns, thread_ns = network.messenger.busy_ns(machine)
+            sent_ns, received_ns, thread_ns = network.messenger.get_busy_ns(machine)
             if sent_ns or received_ns:
                 up, down = network.topology.pairs[f"{machine.name}/nic"]
                 by_link[up] += sent_ns / SECOND
                 by_link[down] += received_ns / SECOND
-                found["proxy", machine.name, 0] = thread_ns / SECOND
+                busy_seconds["proxy", machine.name, 0] = thread_ns / SECOND
             elif self._by_proxy is not None:
-                found["proxy", machine.name, 0] = self._by_proxy(machine.index)
+                busy_seconds["proxy", machine.name, 0] = self._by_proxy(machine.index)
             if machine.cpu.power is not None:
-                found["cpu", machine.name, 0] = machine.cpu.power.busy_ns / SECOND
+                busy_seconds["cpu", machine.name, 0] = machine.cpu.power.busy_ns / SECOND
             for disk in machine.disks:
                 bulk_s = max(by_link.get(link, 0.0) for link in (*disk.read_links, *disk.write_links))
                 if bulk_s or disk.queue_busy_ns or disk.scrub_share:
                     # The time of other work includes the scrubbing that continues meanwhile.
                     work_s = bulk_s + (disk.queue_busy_ns - disk.queue.spare_ns) / SECOND - spare_s.get(disk.name, 0.0)
                     if self._has_messages and work_s:
-                        _add_disk_costs(found, disk, by_link)
-                    found["disk", disk.name, 0] = work_s + disk.scrub_share * (time_ns / SECOND - work_s)
+                        _add_disk_costs(busy_seconds, disk, by_link)
+                    busy_seconds["disk", disk.name, 0] = work_s + disk.scrub_share * (time_ns / SECOND - work_s)
         for link, busy_s in by_link.items():
             link_type, name = _identify_link(datacenter, link)
             if link_type:
-                found[link_type, name, link] = busy_s
+                busy_seconds[link_type, name, link] = busy_s
             if link_type == "disk":
-                found["disk.read", name, _TOTAL] = busy_s
-        return found
+                busy_seconds["disk.read", name, _TOTAL] = busy_s
+        return busy_seconds
 
 
 def measure_link_busy_s(datacenter: DataCenter) -> Floats:
@@ -293,7 +293,7 @@ def measure_link_busy_s(datacenter: DataCenter) -> Floats:
     by_link = network.link_busy_now_s()
     busy_s[list(by_link)] = list(by_link.values())
     for machine in (*datacenter.machines, *datacenter.client_machines):
-        sent_ns, received_ns, _ = network.messenger.busy_ns(machine)
+        sent_ns, received_ns, _ = network.messenger.get_busy_ns(machine)
         up, down = network.topology.pairs[f"{machine.name}/nic"]
         busy_s[up] += sent_ns / SECOND
         busy_s[down] += received_ns / SECOND

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Literal
 import numpy as np
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import SECOND, Duration, Ratio, Simulation, StrictModel, written
+from feitian_sim.kernel import SECOND, Duration, Ratio, Simulation, StrictModel, mark_as_text
 from feitian_sim.kernel.portable_math import logs
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
@@ -51,7 +51,7 @@ class VariationConfig(StrictModel):
         "instance with six busy neighbours, Zaharia et al., OSDI 2008, sec. 5.1.",
     )
     duration: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         ge=SECOND // 1000,
         description="Length of an episode of interference, in time units; default 1m. Source: own assumption: a task "
         "of another tenant.",

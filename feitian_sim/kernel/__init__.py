@@ -20,7 +20,7 @@ from feitian_sim.kernel.errors import (
     SimulatedError,
 )
 from feitian_sim.kernel.facts import Fact, FactBus, fact
-from feitian_sim.kernel.measures.stalled import Stalled, silent_since_s
+from feitian_sim.kernel.measures.stalled import Stalled, compute_stall_cutoff_s
 from feitian_sim.kernel.measures.tables import FactTables
 from feitian_sim.kernel.measures.unfinished import LoadClosed, LoadComplete, Unfinished
 from feitian_sim.kernel.owner import Owner
@@ -33,8 +33,8 @@ from feitian_sim.kernel.settings.types import (
     Ratio,
     Size,
     StrictModel,
-    policy_from,
-    written,
+    build_policy,
+    mark_as_text,
 )
 from feitian_sim.kernel.simulation import LATE, Simulation, disable_gc, reduce_gc
 from feitian_sim.kernel.timer import Timer
@@ -94,12 +94,12 @@ __all__ = [
     "StrictModel",
     "Timer",
     "Unfinished",
+    "build_policy",
+    "compute_stall_cutoff_s",
     "disable_gc",
     "fact",
+    "mark_as_text",
     "noop",
-    "policy_from",
     "record",
     "reduce_gc",
-    "silent_since_s",
-    "written",
 ]

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from numbers import Integral
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 
 if TYPE_CHECKING:
     from feitian_sim.kernel.random_streams import Stream
@@ -108,4 +108,4 @@ def require_integer(component: Component, method: str, result: Any, minimum: int
     if (type(result) is int or isinstance(result, Integral)) and minimum <= int(result) <= (maximum or int(result)):
         return int(result)
     expected = f"of at least {minimum}" if maximum is None else f"from {minimum} to {maximum}"
-    raise invalid_result(component, method, result, f"an integer {expected}")
+    raise build_result_error(component, method, result, f"an integer {expected}")

@@ -18,7 +18,7 @@ import numpy.typing as npt
 from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, PlainSerializer, Tag, model_validator
 
 from feitian_sim.kernel import portable_math
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.random_streams import Stream
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import Duration, Frequency, Size, StrictModel
@@ -60,7 +60,7 @@ class Distribution(StrictModel, OneValue):
         """Draw one value, rounded down to a whole unit; consumes one uniform draw from ``stream``."""
         return int(self.quantile(stream.uniform()))
 
-    def samples(self, stream: Stream, count: int) -> IntArray:
+    def draw_samples(self, stream: Stream, count: int) -> IntArray:
         """Draw ``count`` values as int64; each consumes one uniform draw from ``stream``."""
         return self.quantiles(stream.uniforms(count)).astype(np.int64)
 
@@ -217,8 +217,8 @@ class Empirical(Distribution, Generic[Q]):
     def compute_mean(self) -> float:
         """See :meth:`Distribution.compute_mean`."""
         weights = self.weights or (1.0,) * len(self.values)
-        total = plain_sum(float(v) * w for v, w in zip(self.values, weights, strict=True))
-        return total / plain_sum(weights)
+        total = sum_sequentially(float(v) * w for v, w in zip(self.values, weights, strict=True))
+        return total / sum_sequentially(weights)
 
 
 class Histogram(Distribution, Generic[Q]):
@@ -247,8 +247,8 @@ class Histogram(Distribution, Generic[Q]):
     def compute_mean(self) -> float:
         """See :meth:`Distribution.compute_mean`."""
         middles = ((float(low) + float(high)) / 2 for low, high in pairwise(self.edges))
-        total = plain_sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True))
-        return total / plain_sum(self.weights)
+        total = sum_sequentially(middle * weight for middle, weight in zip(middles, self.weights, strict=True))
+        return total / sum_sequentially(self.weights)
 
 
 class Bathtub(Distribution):
@@ -293,7 +293,7 @@ class Bathtub(Distribution):
         """See :meth:`Distribution.compute_mean`."""
         _, rates, hazards = map(np.array, self._periods)
         surviving = np.append(portable_math.exps(-hazards), 0.0)
-        return float(plain_sum((-np.diff(surviving) / rates).tolist()))
+        return float(sum_sequentially((-np.diff(surviving) / rates).tolist()))
 
 
 def _as_constant(value: Any) -> Any:

@@ -1,6 +1,6 @@
 """Event queue (future event list) in two levels: buckets of time, of which only the nearest is sorted.
 
-Entries come out by (time, priority, insertion). Time and priority are one integer key (:func:`key_at`).
+Entries come out by (time, priority, insertion). Time and priority are one integer key (:func:`encode_key`).
 
 1. :meth:`EventQueue.push` appends an entry to the bucket of its time, unsorted. An entry for the nearest bucket,
    ``ready``, is inserted by bisection.
@@ -129,13 +129,13 @@ class EventQueue:
 
     # Inspecting and closing the queue
 
-    def next_ns(self) -> int | None:
+    def peek_next_ns(self) -> int | None:
         """When the next entry is due; None when there is none."""
         ready = self.ready
         while ready or self.refill():
             key, what, _ = ready[-1]
             if what.__class__ is not Timer or what.active:
-                return time_of(key)
+                return decode_time_ns(key)
             ready.pop()
         return None
 
@@ -230,7 +230,7 @@ class EventQueue:
         heapify(self._order)
 
 
-def key_at(time_ns: int, priority: int) -> int:
+def encode_key(time_ns: int, priority: int) -> int:
     """Return the queue key for a time and priority; later times and higher priority numbers give smaller keys.
 
     Priorities range from -1 (left over by a stopped run) to 6. The key of the normal priority is the cheapest to compute.
@@ -238,7 +238,7 @@ def key_at(time_ns: int, priority: int) -> int:
     return _NORMAL - priority - (time_ns << _KEY_SHIFT)
 
 
-def time_of(key: int) -> int:
+def decode_time_ns(key: int) -> int:
     """Return the time in nanoseconds that a queue key encodes."""
     # A priority adds between -5 and 2 to a key; this makes it 0 to 7, which the shift drops.
     return (2 - key) >> _KEY_SHIFT

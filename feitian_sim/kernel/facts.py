@@ -12,7 +12,7 @@ from dataclasses import fields
 from hashlib import blake2b
 from typing import Any, ClassVar, TypeVar, dataclass_transform
 
-from feitian_sim.kernel.record import record, values_reader
+from feitian_sim.kernel.record import build_values_reader, record
 
 _SEPARATOR = "\x1f"
 
@@ -58,7 +58,7 @@ def fact(
         built.due_to = due_to
         built.is_root = is_root
         built.field_names = names
-        built.values = staticmethod(values_reader(names))
+        built.values = staticmethod(build_values_reader(names))
         built.line = staticmethod(_build_formatter(kind, names))
         return built
 
@@ -159,20 +159,20 @@ class FactBus:
     def digest(self) -> str:
         """Hex digest of all canonical facts so far (BLAKE2b, 128 bits)."""
         rest = self._hash.copy()
-        rest.update(self._instant_bytes())
+        rest.update(self._encode_instant())
         return rest.hexdigest()
 
     def _close_instant(self) -> None:
         if self._lines:
-            self._hash.update(self._instant_bytes())
+            self._hash.update(self._encode_instant())
             self._lines.clear()
 
-    def _instant_bytes(self) -> bytes:
+    def _encode_instant(self) -> bytes:
         if not self._lines:
             return b""
         return f"@{self._instant}\n{chr(10).join(sorted(self._lines))}\n".encode()
 
 
-def fact_line(item: Fact) -> str:
+def format_fact_line(item: Fact) -> str:
     """Format a fact as the text line that is hashed into the digest."""
     return type(item).line(item)

@@ -26,19 +26,19 @@ def use_huge_pages() -> None:
     with suppress(OSError):
         madvise = ctypes.CDLL(None).madvise
         madvise.argtypes = (ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int)
-        for first, size_bytes in heap_ranges(Path("/proc/self/maps").read_text(errors="replace")):
+        for first, size_bytes in parse_heap_ranges(Path("/proc/self/maps").read_text(errors="replace")):
             madvise(first, size_bytes, _MADV_COLLAPSE)
 
 
-def heap_ranges(maps: str) -> list[tuple[int, int]]:
+def parse_heap_ranges(maps: str) -> list[tuple[int, int]]:
     """Return (address, size in bytes) of each private anonymous mapping large enough for a huge page.
 
     ``maps`` has the format described in proc(5).
     """
-    found = []
+    ranges = []
     for line in maps.splitlines():
         addresses, permissions, _offset, _device, _inode, *name = line.split()
         first, end = (int(address, 16) for address in addresses.split("-"))
         if permissions == "rw-p" and name in ([], ["[heap]"]) and end - first >= _HUGE_PAGE_BYTES:
-            found.append((first, end - first))
-    return found
+            ranges.append((first, end - first))
+    return ranges

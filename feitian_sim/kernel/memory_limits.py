@@ -24,7 +24,7 @@ class MemoryLimit:
     counts_address_space: bool = False
 
 
-def memory_limits(root: Path = Path("/")) -> list[MemoryLimit]:
+def read_memory_limits(root: Path = Path("/")) -> list[MemoryLimit]:
     """Return the physical memory, and the limits of this process's cgroups and of ``ulimit -v`` and ``-d``, if set.
 
     Swap is not counted. ``root`` is the folder that holds ``proc`` and ``sys``. Sources: cgroups(7), getrlimit(2).

@@ -20,7 +20,7 @@ from simpy.events import PENDING, Condition, Event
 from simpy.resources.base import Get, Put
 from simpy.resources.resource import Request
 
-from feitian_sim.kernel.plugin_errors import invalid_yield
+from feitian_sim.kernel.plugin_errors import build_yield_error
 from feitian_sim.kernel.timer import Timer
 
 if TYPE_CHECKING:
@@ -84,11 +84,11 @@ class Owner:
         if self.alive:
             self._sim.call_later(delay_ns, self.run, callback, *args)
 
-    def timer(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
-        """As :meth:`Simulation.timer`, but cancelled when the owner dies; a dead owner gets an inactive timer."""
+    def start_timer(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
+        """As :meth:`Simulation.start_timer`, but cancelled when the owner dies; a dead owner gets an inactive timer."""
         if not self.alive:
             return Timer(None, (), self)
-        return self._sim.timer(delay_ns, callback, *args, owner=self)
+        return self._sim.start_timer(delay_ns, callback, *args, owner=self)
 
     # Crashing
 
@@ -133,7 +133,7 @@ class Owner:
     def pause(self) -> None:
         """Pause as on SIGSTOP: callbacks that fall due from now on are deferred. Pausing twice does no harm."""
         if self.alive and self.deferred is None:
-            self._sim.starts(f"pause of {self.name}", f"{self.name} is paused")
+            self._sim.note_condition_start(f"pause of {self.name}", f"{self.name} is paused")
             self.deferred = []
             self._paused_ns = self._sim.now
             for part in [part for part in self._parts if part.deferred is None]:
@@ -192,7 +192,7 @@ class Owner:
                     return None
                 if _needs_inspection(event.__class__):
                     if not isinstance(event, Event):
-                        raise invalid_yield(generator, event)
+                        raise build_yield_error(generator, event)
                     self._note_claims(event)
                 try:
                     value = yield event
@@ -235,7 +235,7 @@ class Owner:
 
     # Parts of a process
 
-    def part(self, name: str) -> Owner:
+    def create_part(self, name: str) -> Owner:
         """Create a part: a child owner that is paused, resumed and killed together with this process.
 
         The child may also be killed earlier. A child that was paused separately stays paused when the process resumes.

@@ -33,13 +33,13 @@ def _find_def_line(code: CodeType) -> int:
     return code.co_firstlineno
 
 
-def invalid_result(policy: object, method: str, result: object, expected: str) -> PluginError:
+def build_result_error(policy: object, method: str, result: object, expected: str) -> PluginError:
     """Build the error for a method that returned ``result`` instead of what is ``expected``."""
     name = f"{type(policy).__name__}.{method}"
     return PluginError(f"{place_of(policy, method)}: {name} returned {result!r}; expected {expected}")
 
 
-def invalid_yield(generator: Any, value: object) -> TypeError:
+def build_yield_error(generator: Any, value: object) -> TypeError:
     """Build the error for a process that yielded something other than an event, with the traceback of that ``yield``."""
     if isgenerator(value):
         error = TypeError(f"a generator was yielded: write `yield from {value.__name__}(...)`")

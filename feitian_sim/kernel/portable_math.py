@@ -34,7 +34,7 @@ _LOG_SERIES = tuple(1.0 / (2 * term - 1) for term in range(13, 0, -1))
 _EXP_SERIES = tuple(float(term) for term in range(16, 0, -1))
 
 
-def plain_sum(values: Iterable[float]) -> float:
+def sum_sequentially(values: Iterable[float]) -> float:
     """Sum from left to right. Python's ``sum`` of floats is compensated from version 3.12 on, which gives other bits."""
     return reduce(add, values, 0.0)
 
@@ -65,7 +65,7 @@ def exp(value: float) -> float:
     if value > 709.7:
         raise OverflowError(f"exp({value!r}) is too large for a double")
     power = math.floor(value * _INVERSE_LN2 + 0.5)
-    return math.ldexp(_exp_core(value, float(power)), int(power))
+    return math.ldexp(_evaluate_exp_series(value, float(power)), int(power))
 
 
 def exps(values: FloatArray) -> FloatArray:
@@ -74,7 +74,7 @@ def exps(values: FloatArray) -> FloatArray:
         raise OverflowError(f"exp({float(values.max())!r}) is too large for a double")
     clipped = np.maximum(values, -745.0)
     power = np.floor(clipped * _INVERSE_LN2 + 0.5)
-    result = np.ldexp(_exp_core(clipped, power), power.astype(np.int32))
+    result = np.ldexp(_evaluate_exp_series(clipped, power), power.astype(np.int32))
     return np.where(values < -745.0, 0.0, result)
 
 
@@ -91,11 +91,11 @@ def powers(bases: FloatArray, exponent: float) -> FloatArray:
 def normal_quantiles(probabilities: FloatArray) -> FloatArray:
     """Return the standard normal quantile of each probability in (0, 1)."""
     centred = probabilities - 0.5
-    middle = centred * _rational(0.180625 - centred * centred, _A, _B)
+    middle = centred * _evaluate_rational(0.180625 - centred * centred, _A, _B)
     tail = np.where(centred < 0.0, probabilities, 1.0 - probabilities)
     radius = np.sqrt(-logs(tail))
-    near = _rational(radius - 1.6, _C, _D)
-    far = _rational(radius - 5.0, _E, _F)
+    near = _evaluate_rational(radius - 1.6, _C, _D)
+    far = _evaluate_rational(radius - 5.0, _E, _F)
     outside = np.where(radius <= 5.0, near, far)
     outside = np.where(centred < 0.0, -outside, outside)
     return np.where(np.abs(centred) <= 0.425, middle, outside)
@@ -112,7 +112,7 @@ def normal_tail_logs(values: FloatArray) -> FloatArray:
     fraction = np.maximum(size, _NEAR) + 0.65
     for term in range(4, 0, -1):
         fraction = np.maximum(size, _NEAR) + term / fraction
-    scaled = np.where(size < _NEAR, _rational(near, _G, _H), 1.0 / (fraction * _SQRT_TWO_PI))
+    scaled = np.where(size < _NEAR, _evaluate_rational(near, _G, _H), 1.0 / (fraction * _SQRT_TWO_PI))
     upper = logs(scaled) - size * size / 2
     # Below the mean, take the complement.
     return np.where(values >= 0, upper, logs(1.0 - exps(upper)))
@@ -127,7 +127,7 @@ def _log_core(mantissa: _Real, exponent: _Real) -> _Real:
     return exponent * _LN2_HI + (2.0 * ratio * series + exponent * _LN2_LO)
 
 
-def _exp_core(value: _Real, power: _Real) -> _Real:
+def _evaluate_exp_series(value: _Real, power: _Real) -> _Real:
     rest = (value - power * _LN2_HI) - power * _LN2_LO
     series = rest * 0.0 + 1.0
     for divisor in _EXP_SERIES:
@@ -135,7 +135,7 @@ def _exp_core(value: _Real, power: _Real) -> _Real:
     return series
 
 
-def _rational(value: _Real, top: tuple[float, ...], bottom: tuple[float, ...]) -> _Real:
+def _evaluate_rational(value: _Real, top: tuple[float, ...], bottom: tuple[float, ...]) -> _Real:
     numerator = value * 0.0 + top[-1]
     for coefficient in top[-2::-1]:
         numerator = numerator * value + coefficient

@@ -42,7 +42,7 @@ _state = {
 }
 
 
-def stream_key(seed: int, run: int, name: str, entity: str, purpose: str) -> int:
+def derive_stream_key(seed: int, run: int, name: str, entity: str, purpose: str) -> int:
     """The 128-bit key of one stream; the parts are length-prefixed so that no two identities collide."""
     hashed = _hash_of_name(seed, run, name).copy()
     hashed.update(f"{len(entity)}:{entity}{len(purpose)}:{purpose}".encode())
@@ -55,7 +55,7 @@ def _hash_of_name(seed: int, run: int, name: str) -> blake2b:
     return blake2b("".join(f"{len(part)}:{part}" for part in (str(seed), str(run), name)).encode(), digest_size=16)
 
 
-def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
+def generate_philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
     """Random numbers ``first`` to ``first + count - 1`` of Philox4x64-10 under a key of 128 bits."""
     _starts["key"] = key & _WORD, key >> 64
     _starts["counter"] = first >> 2, 0, 0, 0
@@ -93,25 +93,25 @@ class Stream:
         """The next draw, in the open interval (0, 1)."""
         left = self._left
         if not left:
-            self._next_block()
+            self._refill_block()
         return left.pop()
 
     def uniforms(self, count: int) -> FloatArray:
         """The next ``count`` draws: the same numbers that ``count`` calls of :meth:`uniform` would give."""
         if count <= _FEW:
             return np.array([self.uniform() for _ in range(count)], dtype=np.float64)
-        made = self._left[: -count - 1 : -1]
-        del self._left[len(self._left) - len(made) :]
-        fresh = count - len(made)
+        buffered = self._left[: -count - 1 : -1]
+        del self._left[len(self._left) - len(buffered) :]
+        fresh = count - len(buffered)
         if not fresh:
-            return np.array(made, dtype=np.float64)
-        rest = _to_uniform(philox(self._key, self._made, fresh))
+            return np.array(buffered, dtype=np.float64)
+        rest = _to_uniform(generate_philox(self._key, self._made, fresh))
         self._made += fresh
-        return np.concatenate([np.array(made, dtype=np.float64), rest]) if made else rest
+        return np.concatenate([np.array(buffered, dtype=np.float64), rest]) if buffered else rest
 
-    def _next_block(self) -> None:
+    def _refill_block(self) -> None:
         length = self._length
-        numbers = philox(self._key, self._made, length)
+        numbers = generate_philox(self._key, self._made, length)
         self._made += length
         if length < _LARGEST_BLOCK:
             self._length = 4 * length
@@ -119,7 +119,7 @@ class Stream:
             self._left.frombytes(_to_uniform(numbers[::-1]).tobytes())
         else:
             # Most streams give a few draws.
-            self._left.fromlist(_few_uniforms(numbers)[::-1])
+            self._left.fromlist(_convert_to_uniform_list(numbers)[::-1])
 
     def at(self, number: int) -> float:
         """Return the draw at index ``number`` (from 0) without advancing the stream."""
@@ -127,7 +127,7 @@ class Stream:
         block = number // 4
         if block != self._around_number:
             self._around_number = block
-            self._around = _few_uniforms(philox(self._key, 4 * block, 4))
+            self._around = _convert_to_uniform_list(generate_philox(self._key, 4 * block, 4))
         return self._around[number % 4]
 
     def child(self, purpose: str) -> Stream:
@@ -160,7 +160,7 @@ class Stream:
         items[:] = [items[position] for position in self.permutation(len(items)).tolist()]
 
 
-def _few_uniforms(raw: npt.NDArray[np.uint64]) -> list[float]:
+def _convert_to_uniform_list(raw: npt.NDArray[np.uint64]) -> list[float]:
     return [((word >> 11) + 0.5) * _SPACING for word in raw.tolist()]
 
 

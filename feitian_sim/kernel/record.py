@@ -32,7 +32,7 @@ def record(cls: type[C]) -> type[C]:
     return made
 
 
-def values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
+def build_values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
     """Return a function that reads the named attributes of an object into a tuple."""
     if not names:
         return lambda _: ()
@@ -45,19 +45,19 @@ def values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
 def _build_methods(built: Any) -> dict[str, Any]:
     """The methods of a frozen data class, by name."""
     own = fields(built)
-    values = values_reader([field.name for field in own])
-    compared = values_reader([field.name for field in own if field.compare])
+    values = build_values_reader([field.name for field in own])
+    compared = build_values_reader([field.name for field in own if field.compare])
 
-    def first(cls: type, /, *given: Any, **named: Any) -> Any:
+    def construct_first(cls: type, /, *given: Any, **named: Any) -> Any:
         built.__new__ = _build_constructor(built)
         return built.__new__(cls, *given, **named)
 
-    def equal(self: Any, other: Any) -> Any:
+    def is_equal(self: Any, other: Any) -> Any:
         return compared(self) == compared(other) if other.__class__ is self.__class__ else NotImplemented
 
     return {
-        **({"__new__": staticmethod(first)} if own else {}),
-        "__eq__": equal,
+        **({"__new__": staticmethod(construct_first)} if own else {}),
+        "__eq__": is_equal,
         "__hash__": lambda self: hash(compared(self)),
         "__reduce__": lambda self: (built, values(self)),
         "__repr__": _format_record,

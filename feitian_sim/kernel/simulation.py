@@ -2,8 +2,8 @@
 
 The algorithm is next-event time advance (Law, Simulation Modeling and Analysis, sec. 1.3):
 
-1. A model schedules a callback (:meth:`Simulation.call_later`), a timer that it can cancel (:meth:`Simulation.timer`), or
-   a SimPy event. Each becomes one entry of the queue (:mod:`.event_queue`).
+1. A model schedules a callback (:meth:`Simulation.call_later`), a timer that it can cancel
+   (:meth:`Simulation.start_timer`), or a SimPy event. Each becomes one entry of the queue (:mod:`.event_queue`).
 2. :meth:`Simulation.run` takes the first entry by (time, priority, insertion), which is also SimPy's order.
 3. The clock jumps to the time of that entry. Time is integer nanoseconds, and stands still while the entry runs.
 4. The entry runs. It may schedule more entries, and publish facts (:meth:`Simulation.emit`).
@@ -34,10 +34,10 @@ from feitian_sim.kernel.event_queue import EventQueue
 from feitian_sim.kernel.facts import Fact, FactBus, fact
 from feitian_sim.kernel.measures.unfinished import UnfinishedWork
 from feitian_sim.kernel.owner import Owner
-from feitian_sim.kernel.random_streams import Stream, stream_key
+from feitian_sim.kernel.random_streams import Stream, derive_stream_key
 from feitian_sim.kernel.random_tie_queue import TieQueue
 from feitian_sim.kernel.timer import Timer
-from feitian_sim.kernel.tracing.event_names import event_name
+from feitian_sim.kernel.tracing.event_names import build_event_name
 from feitian_sim.kernel.tracing.event_trace import EventHash, EventRecorder, Note
 from feitian_sim.kernel.units import format_duration
 
@@ -51,8 +51,9 @@ _BATCH = 512
 #: After this many events at one instant, simulated time counts as stuck.
 _MANY_AT_AN_INSTANT = 200_000
 
-#: A queue key is ``-8 * time_ns`` plus a term between -5 and 2 for the priority (:func:`.event_queue.key_at`). The offset
-#: moves that term into the three low bits, and the mask clears them. The hot paths write the factor 8 as a shift by 3.
+#: A queue key is ``-8 * time_ns`` plus a term between -5 and 2 for the priority (:func:`.event_queue.encode_key`). The
+#: offset moves that term into the three low bits, and the mask clears them. The hot paths write the factor 8 as a shift
+#: by 3.
 _PRIORITY_OFFSET = 5
 _TIME_MASK = ~0b111
 
@@ -257,7 +258,7 @@ class Simulation(simpy.Environment):
     # Scheduling
 
     def call_later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
-        """Call ``callback(*args)`` after ``delay_ns`` nanoseconds. Use :meth:`timer` for a call that may be cancelled.
+        """Call ``callback(*args)`` after ``delay_ns`` nanoseconds. To be able to cancel, use :meth:`start_timer`.
 
         Raises ValueError for a negative delay and TypeError for one that is not an integer.
         """
@@ -293,7 +294,9 @@ class Simulation(simpy.Environment):
         # As a timer, because an entry with arguments always has normal priority.
         self.schedule(Timer(callback, args, None), EventPriority(priority), delay_ns)
 
-    def timer(self, delay_ns: int, callback: Callable[..., object], *args: Any, owner: Owner | None = None) -> Timer:
+    def start_timer(
+        self, delay_ns: int, callback: Callable[..., object], *args: Any, owner: Owner | None = None
+    ) -> Timer:
         """As :meth:`call_later`, but the returned timer can be cancelled, and is cancelled when the owner dies."""
         timer = Timer(callback, args, owner)
         if type(delay_ns) is not int:
@@ -381,15 +384,15 @@ class Simulation(simpy.Environment):
         key = (name, entity, purpose)
         stream = self._streams.get(key)
         if stream is None:
-            stream = Stream(stream_key(self.seed, self.run_number, name, entity, purpose))
+            stream = Stream(derive_stream_key(self.seed, self.run_number, name, entity, purpose))
             self._streams[key] = stream
         return stream
 
-    def private_stream(self, name: str, entity: str, purpose: str, first_block: int) -> Stream:
+    def create_private_stream(self, name: str, entity: str, purpose: str, first_block: int) -> Stream:
         """As :meth:`stream`, but a new object that the simulation does not cache: for a single use."""
-        return Stream(stream_key(self.seed, self.run_number, name, entity, purpose), first_block)
+        return Stream(derive_stream_key(self.seed, self.run_number, name, entity, purpose), first_block)
 
-    def random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
+    def derive_random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
         """Return 16 random bytes determined by name, entity and purpose, for keys and challenges."""
         return _derive_secret(*self._secrets_of, name, entity, purpose)
 
@@ -441,13 +444,13 @@ class Simulation(simpy.Environment):
 
     def step(self) -> None:
         """Process the next event. Raises ``simpy.core.EmptySchedule`` when there is none."""
-        if self._events.next_ns() is None:
+        if self._events.peek_next_ns() is None:
             raise EmptySchedule
         self._run_events(1)
 
     def peek(self) -> float:
         """Time of the next event; infinity when there is none."""
-        next_ns = self._events.next_ns()
+        next_ns = self._events.peek_next_ns()
         return float("inf") if next_ns is None else next_ns
 
     def end(self, reason: str) -> None:
@@ -477,7 +480,7 @@ class Simulation(simpy.Environment):
         self.trace(TimeStalled, events)
         if events >= self.max_events_per_instant:
             # A timer or an event that has run no longer has its callbacks.
-            last = f", the last in {event_name(callback, args).handler}" if args is not None else ""
+            last = f", the last in {build_event_name(callback, args).handler}" if args is not None else ""
             raise ScenarioError(
                 f"simulated time stands still at {format_duration(self.now)}: {events:,} events have run at this instant"
                 f"{last}. Something repeats without a delay: look for a pause, latency or cost of 0s, or a very high rate"
@@ -495,7 +498,7 @@ class Simulation(simpy.Environment):
 
     # Causes: these methods do nothing in a run that does not record causes (:mod:`.tracing.causes`)
 
-    def continuation(self, callback: C) -> C:
+    def wrap_continuation(self, callback: C) -> C:
         """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""
         return callback
 
@@ -507,19 +510,19 @@ class Simulation(simpy.Environment):
         """Call ``callback(*args)`` now, tracing it as work that was enqueued when ``state`` started."""
         return callback(*args)
 
-    def starts(self, state: str | int, text: str = "") -> None:
-        """Record the start of a condition, such as a pause, for later :meth:`blame` or :meth:`needs` calls."""
+    def note_condition_start(self, state: str | int, text: str = "") -> None:
+        """Record the start of a condition, such as a pause, for :meth:`blame` or :meth:`note_prerequisite`."""
 
     def blame(self, state: str) -> bool:
         """Record the condition ``state`` as the cause of what follows; return False if its start is unknown."""
         return False
 
-    def needs(self, state: str) -> None:
+    def note_prerequisite(self, state: str) -> None:
         """Record the condition ``state`` as a prerequisite for the rest of the current event."""
 
     # The hash and the trace of events
 
-    def event_digest(self) -> str:
+    def compute_event_digest(self) -> str:
         """Hex digest over every event in order; empty when the simulation was made without ``event_hash``."""
         return "" if self._event_hash is None else self._event_hash.digest()
 
@@ -538,7 +541,7 @@ class Simulation(simpy.Environment):
 
 @lru_cache(1 << 14)
 def _derive_secret(seed: int, run: int, name: str, entity: str, purpose: str) -> bytes:
-    return stream_key(seed, run, name, entity, purpose).to_bytes(16, "big")
+    return derive_stream_key(seed, run, name, entity, purpose).to_bytes(16, "big")
 
 
 @contextmanager

@@ -81,7 +81,7 @@ def parse_duration(text: str) -> int:
     while position < len(stripped):
         part = _DURATION_PART.match(stripped, position)
         if part is None or part["unit"] not in DURATION_UNITS:
-            raise ValueError(_unit_remedy(text, "time", stripped, DURATION_UNITS, "s"))
+            raise ValueError(_explain_unit_error(text, "time", stripped, DURATION_UNITS, "s"))
         total += Decimal(part["number"]) * DURATION_UNITS[part["unit"]]
         position = part.end()
     if not stripped:
@@ -162,7 +162,7 @@ def format_duration(value_ns: int) -> str:
     return f"{value_ns}ns" if value_ns else "0s"
 
 
-def duration_past(time_ns: int) -> str:
+def format_duration_past(time_ns: int) -> str:
     """Format a round duration longer than ``time_ns``, to suggest a run length that covers that time."""
     unit = next((unit for unit in ("d", "h", "m") if time_ns >= DURATION_UNITS[unit]), "s")
     return f"{time_ns // DURATION_UNITS[unit] + 1}{unit}"
@@ -198,7 +198,7 @@ def format_frequency(value_per_s: float) -> str:
     return f"{value_per_s!r}/s"
 
 
-def bytes_per_s(rate_bps: int) -> float:
+def convert_to_bytes_per_s(rate_bps: int) -> float:
     """Bits per second as bytes per second."""
     return rate_bps / 8
 
@@ -206,11 +206,11 @@ def bytes_per_s(rate_bps: int) -> float:
 def _parse_quantity(text: str, what: str, units: dict[str, int], example: str) -> Decimal:
     match = _QUANTITY.match(text)
     if match is None or match["unit"] not in units:
-        raise ValueError(_unit_remedy(text, what, text.strip(), units, example))
+        raise ValueError(_explain_unit_error(text, what, text.strip(), units, example))
     try:
         number = Decimal(match["number"].replace("_", ""))
     except InvalidOperation:
-        raise ValueError(_unit_remedy(text, what, text.strip(), units, example)) from None
+        raise ValueError(_explain_unit_error(text, what, text.strip(), units, example)) from None
     if number < 0:
         raise ValueError(f"a {what} cannot be negative: {text!r}")
     return number * units[match["unit"]]
@@ -238,12 +238,12 @@ def advise_unit(what: str, number: object) -> str:
     return f"a {what} needs a unit, such as {', '.join(others)} or {last}"
 
 
-def _unit_remedy(text: str, what: str, stripped: str, units: dict[str, int], example: str) -> str:
+def _explain_unit_error(text: str, what: str, stripped: str, units: dict[str, int], example: str) -> str:
     match = _QUANTITY.match(stripped)
     if match is not None and not match["unit"]:
         return f"{advise_unit(what, stripped)} (units: {', '.join(units)})"
     if match is not None:
-        near = [name for name in units if _prefix_and_letter(name) == _prefix_and_letter(match["unit"])]
+        near = [name for name in units if _split_data_unit(name) == _split_data_unit(match["unit"])]
         near += [name for name in units if name.lower() == match["unit"].lower()]
         near += sorted((name for name in units if match["unit"].startswith(name)), key=len, reverse=True)
         near += [name for name in units if name.lower().startswith(match["unit"].lower()[:1]) and name not in near]
@@ -252,7 +252,7 @@ def _unit_remedy(text: str, what: str, stripped: str, units: dict[str, int], exa
     return f"{text!r} is not a {what}: write a number and a unit, for example 10{example}"
 
 
-def _prefix_and_letter(unit: str) -> tuple[str, str]:
+def _split_data_unit(unit: str) -> tuple[str, str]:
     """Split a data unit into its prefix and ``B`` for bytes or ``b`` for bits.
 
     ``Gbyte/s`` and ``GBps`` give ``("g", "B")``; ``Gbps`` gives ``("g", "b")``. Other units are returned unchanged, with
@@ -268,7 +268,7 @@ _KINDS: Mapping[str, Callable[[str], float]] = {
     "": float,
     "s": lambda text: parse_duration(text) / SECOND,
     "B": parse_size,
-    "B/s": lambda text: bytes_per_s(parse_bandwidth(text)),
+    "B/s": lambda text: convert_to_bytes_per_s(parse_bandwidth(text)),
     "1/s": parse_frequency,
     "ratio": parse_ratio,
 }

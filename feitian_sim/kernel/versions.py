@@ -3,6 +3,6 @@
 from __future__ import annotations
 
 
-def version_numbers(version: str) -> tuple[int, ...]:
+def parse_version(version: str) -> tuple[int, ...]:
     """Parse a version into integers for comparison, so that 1.10 is newer than 1.9."""
     return tuple(map(int, version.split(".")))

@@ -36,7 +36,7 @@ states its size in ``wire_bytes``.
 """
 
 from feitian_sim.kuafu.call import CallError, CallFailed, IncomingCall, PendingCall
-from feitian_sim.kuafu.client_policy import NO_DEADLINE, ClientPolicy, ClientPolicyConfig, client_key
+from feitian_sim.kuafu.client_policy import NO_DEADLINE, ClientPolicy, ClientPolicyConfig, create_client_field
 from feitian_sim.kuafu.config import KuafuConfig, RetryConfig
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.guard import Credential, Guard, Holder, Identities, Need, Verdict
@@ -67,5 +67,5 @@ __all__ = [
     "Text",
     "TextMap",
     "Verdict",
-    "client_key",
+    "create_client_field",
 ]

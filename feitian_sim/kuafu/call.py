@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from feitian_sim.hardware import Flow, Machine
 from feitian_sim.kernel import SimulatedError, Timer
-from feitian_sim.kuafu.method_stats import Method, method_name
+from feitian_sim.kuafu.method_stats import Method, format_method_name
 
 if TYPE_CHECKING:
     from feitian_sim.kuafu.connection import ConnectionEnd
@@ -231,9 +231,9 @@ class Request:
         """The class of the message that it carries for a service on Fuxi; else that of its own message."""
         return getattr(self.message, "payload_type", type(self.message))
 
-    def cause_label(self) -> tuple[str, ...]:
+    def build_cause_label(self) -> tuple[str, ...]:
         """Return the label of this request in a causal chain: its method, sender and target."""
-        return ("message", method_name(type(self.message)), self.caller.address, self.address)
+        return ("message", format_method_name(type(self.message)), self.caller.address, self.address)
 
 
 class Response:
@@ -253,11 +253,11 @@ class Response:
         self.incarnation = incarnation
         self.tries = 0
 
-    def cause_label(self) -> tuple[str, ...]:
+    def build_cause_label(self) -> tuple[str, ...]:
         """Return the label of this response in a causal chain: method, server, caller and error kind, if any."""
         request = self.request
         error = () if self.error is None else (self.error.kind,)
-        return ("answer", method_name(type(request.message)), request.address, request.caller.address, *error)
+        return ("answer", format_method_name(type(request.message)), request.address, request.caller.address, *error)
 
 
 Envelope = Request | Response
@@ -316,9 +316,9 @@ class IncomingCall:
         """Count the call as turned away without being executed. Call this before answering with the service's error."""
         if not self.is_shed:
             self.is_shed = True
-            self.server.counters_of(self).shed += 1
+            self.server.get_call_counters(self).shed += 1
 
-    def streams(self, flow: Flow) -> None:
+    def mark_streaming(self, flow: Flow) -> None:
         """Mark the reply's data as streaming to the caller: the deadline becomes an inactivity timeout.
 
         This matches a socket timeout, which counts from the last byte received. A read from a busy but live server

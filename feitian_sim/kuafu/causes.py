@@ -62,7 +62,7 @@ class CausalEndpoint(Endpoint):
         before = sim.cause
         # A reset that a server's system sends follows from the server's death already.
         if error is not None and error.kind in ("deadline", "refused") and not self._blame(pending):
-            sim.cause = self._causes.add(sim.now, -number, _no_answer(pending), before)
+            sim.cause = self._causes.add(sim.now, -number, _build_no_answer_label(pending), before)
         self._causes.calls.ended[number] = sim.cause
         super().on_result(number, message, error)
         sim.cause = before
@@ -86,7 +86,7 @@ class CausalEndpoint(Endpoint):
 
     def die(self) -> None:
         """See :class:`Endpoint`."""
-        self.sim.starts(f"end of {self.address}", f"{self.owner.name} has ended")
+        self.sim.note_condition_start(f"end of {self.address}", f"{self.owner.name} has ended")
         super().die()
 
     def _blame(self, pending: PendingCall) -> bool:
@@ -128,9 +128,9 @@ def blame_path(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
     """Attribute subsequent events to ``there`` being down or to a network fault on the path, if any."""
     if not there.up:
         return kuafu.sim.blame(f"{there.name} is down")
-    obstacle = kuafu.obstacle(here, there) or kuafu.obstacle(there, here)
+    obstacle = kuafu.describe_obstacle(here, there) or kuafu.describe_obstacle(there, here)
     return bool(obstacle) and kuafu.sim.blame(obstacle)
 
 
-def _no_answer(pending: PendingCall) -> tuple[str, ...]:
+def _build_no_answer_label(pending: PendingCall) -> tuple[str, ...]:
     return (NO_ANSWER, pending.method.name, pending.caller.address, pending.address)

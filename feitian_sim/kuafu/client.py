@@ -51,11 +51,11 @@ class CallFuture:
             _notify(answer, *self._end)
         return answer
 
-    def arrived(self, reply: object) -> None:
+    def on_reply(self, reply: object) -> None:
         """Complete the future with the reply and wake all waiters."""
         self._complete(reply, None)
 
-    def failed(self, error: CallError) -> None:
+    def on_error(self, error: CallError) -> None:
         """Complete the future with the error and wake all waiters."""
         self._complete(None, error)
 

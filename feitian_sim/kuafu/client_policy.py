@@ -22,7 +22,7 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, Ratio, Simulation, Stream, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Simulation, Stream, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import GivingUp, OneOf, Times
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.kernel.settings.types import WithOwnPolicy
@@ -56,7 +56,7 @@ _KEYS: dict[str, tuple[str, dict[str, Any]]] = {
 }
 
 
-def client_key(name: str, default: object, source: str, *, note: str = "") -> Any:
+def create_client_field(name: str, default: object, source: str, *, note: str = "") -> Any:
     """The field of a key of :class:`ClientPolicyConfig` with a service's own default, for use in a subclass.
 
     ``default`` is written as in a scenario; None means no limit. ``note``: a sentence on what is special in this service.
@@ -85,7 +85,7 @@ class CircuitBreakerConfig(StrictModel):
         "default 20. Source: requestVolumeThreshold of Hystrix, in the count-based window of Resilience4j.",
     )
     open_for: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="An open circuit lets one attempt through at this interval, and closes if it succeeds; in time "
         "units; default 5s. Source: sleepWindowInMilliseconds of Hystrix.",
@@ -93,25 +93,27 @@ class CircuitBreakerConfig(StrictModel):
 
 
 class ClientPolicyConfig(WithOwnPolicy):
-    """Deadline, retries and circuit breaker of a client. A service's subclass sets defaults with :func:`client_key`."""
+    """Deadline, retries and circuit breaker of a client. Subclasses set defaults with :func:`create_client_field`."""
 
     #: Whether the invariants allow for these clients giving up early, so that checks may draw such a policy.
     is_checked_giving_up: ClassVar[bool] = False
 
-    deadline: Annotated[Duration | None, Recovery.INDEPENDENT] = client_key(
+    deadline: Annotated[Duration | None, Recovery.INDEPENDENT] = create_client_field(
         "deadline", None, "gRPC, where the caller sets it"
     )
-    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = client_key("attempt_timeout", None, "gRPC proposal A6")
-    attempts: Annotated[int | None, GivingUp(8, 12)] = client_key(
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = create_client_field(
+        "attempt_timeout", None, "gRPC proposal A6"
+    )
+    attempts: Annotated[int | None, GivingUp(8, 12)] = create_client_field(
         "attempts", None, "own assumption: the deadline ends the retries"
     )
-    backoff: Annotated[Duration, Times(0.25, 0.5, 2)] = client_key("backoff", "100ms", "gRPC proposal A6")
-    backoff_multiplier: float = client_key("backoff_multiplier", 2, "gRPC proposal A6")
-    backoff_max: Annotated[Duration, Times(0.5)] = client_key("backoff_max", "1s", "gRPC proposal A6")
-    jitter: Annotated[Jitter, OneOf(*get_args(Jitter))] = client_key(
+    backoff: Annotated[Duration, Times(0.25, 0.5, 2)] = create_client_field("backoff", "100ms", "gRPC proposal A6")
+    backoff_multiplier: float = create_client_field("backoff_multiplier", 2, "gRPC proposal A6")
+    backoff_max: Annotated[Duration, Times(0.5)] = create_client_field("backoff_max", "1s", "gRPC proposal A6")
+    jitter: Annotated[Jitter, OneOf(*get_args(Jitter))] = create_client_field(
         "jitter", "proportional", "Google's HTTP client; the others: Brooker, Exponential Backoff and Jitter, AWS 2015"
     )
-    retry_budget: Annotated[Ratio | None, GivingUp("50%")] = client_key(
+    retry_budget: Annotated[Ratio | None, GivingUp("50%")] = create_client_field(
         "retry_budget", None, "Google's SRE book, ch. 21, which uses 10%"
     )
     retry_reserve: int = Field(
@@ -125,7 +127,7 @@ class ClientPolicyConfig(WithOwnPolicy):
     )
 
     @staticmethod
-    def policy_base() -> type[ClientPolicy]:
+    def get_policy_base() -> type[ClientPolicy]:
         """The class that a user's policy extends."""
         return ClientPolicy
 
@@ -141,7 +143,7 @@ class ClientPolicyConfig(WithOwnPolicy):
 
     def build(self, stream: Stream) -> ClientPolicy:
         """The policy of one client process, which draws its jitter from ``stream``."""
-        policy: ClientPolicy = self.own_policy() or ClientPolicy()
+        policy: ClientPolicy = self.create_own_policy() or ClientPolicy()
         policy.configure(self, stream)
         return policy
 

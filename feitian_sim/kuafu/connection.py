@@ -60,7 +60,7 @@ class Connection:
         """The authentication challenge of the connection's session, generated on first use."""
         if not self._nonce:
             opener = self.ends[0]
-            self._nonce = opener.near.new_nonce(opener.far)
+            self._nonce = opener.near.generate_nonce(opener.far)
         return self._nonce
 
 
@@ -168,7 +168,7 @@ class ConnectionEnd:
         if self.ready and account.waiting_since_ns is None and account.window == self._kuafu.config.window:
             account.waiting_since_ns = self._sim.now
 
-    def _meter_wait(self, account: Credits) -> None:
+    def _record_wait(self, account: Credits) -> None:
         if account.waiting_since_ns is not None:
             meter = open_meter(self._sim, "window", f"from {self.machine.name} to {self.peer.name}")
             meter.add(self._sim.now - account.waiting_since_ns)
@@ -196,9 +196,9 @@ class ConnectionEnd:
         waiting = account.waiting
         if not self.ready or waiting is None:
             return
-        while waiting and account.take(waiting.next_size()):
+        while waiting and account.take(waiting.peek_size_bytes()):
             self._send(waiting.pop())
-        self._meter_wait(account)
+        self._record_wait(account)
         if not waiting:
             # A queue is rarely needed, and is larger than all the rest of a connection.
             account.waiting = None
@@ -233,7 +233,9 @@ class ConnectionEnd:
             near.queued_until_ns = leaves_ns
         take_ns = self.far.take_ns
         if kuafu.extra_cpu_ns and request is envelope:
-            take_ns += int(kuafu.extra_cpu_ns.get(type(request.message), 0) * self.peer.cpu.pace_of(self.far.owner))
+            take_ns += int(
+                kuafu.extra_cpu_ns.get(type(request.message), 0) * self.peer.cpu.compute_slowdown(self.far.owner)
+            )
         if kuafu.messenger.injector is not None:
             self._send_explicit(envelope, leaves_ns - now_ns, take_ns)
             return
@@ -364,7 +366,7 @@ class ConnectionEnd:
             and network.reachable(here, there)
             and network.reachable(there, here)
             and not network.clogged(here, there)
-            and 2 * network.message_latency_ns(here, there, 0) < silence_ns
+            and 2 * network.compute_message_latency_ns(here, there, 0) < silence_ns
         )
 
     @property

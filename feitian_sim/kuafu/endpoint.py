@@ -26,7 +26,7 @@ from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.inbox import Inbox
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
-from feitian_sim.kuafu.method_stats import ServiceCounters, method_name
+from feitian_sim.kuafu.method_stats import ServiceCounters, format_method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
 
 if TYPE_CHECKING:
@@ -94,7 +94,7 @@ class Endpoint:
         self._timer: Timer | None = None
         self._checks_ns = _NEVER
         #: Number of this process among all that ever opened an endpoint.
-        self.incarnation = kuafu.next_incarnation()
+        self.incarnation = kuafu.allocate_incarnation()
         self._tokens = 0
         #: Incarnations of the servers that have answered at-most-once calls, by address.
         self.incarnations: dict[str, int] = {}
@@ -147,41 +147,41 @@ class Endpoint:
         self._tokens += 1
         return f"{self.identity}~{self._tokens}"
 
-    def machine_at(self, address: str) -> Machine:
+    def get_machine(self, address: str) -> Machine:
         """The machine of an address."""
-        return self._kuafu.proxy_at(address).machine
+        return self._kuafu.ensure_proxy(address).machine
 
     def round_trip_ns(self, address: str) -> int:
         """The mean time of an empty call to ``address`` on an idle network and an open connection."""
         kuafu, network = self._kuafu, self._kuafu.network
-        way_ns = network.message_latency_ns(self.machine, self.machine_at(address), 0)
+        way_ns = network.compute_message_latency_ns(self.machine, self.get_machine(address), 0)
         hosts_ns = 2 * kuafu.socket_ns + kuafu.config.send_cpu + kuafu.config.cpu_per_message
         return 2 * (way_ns + hosts_ns) + network.latency.jitter
 
-    def in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
+    def select_in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
         """Return the addresses in this process's zone; all of them if it has none."""
-        return self._kuafu.in_zone_of(self.machine, addresses)
+        return self._kuafu.select_in_zone(self.machine, addresses)
 
-    def counters(self, service: str) -> ServiceCounters:
+    def get_counters(self, service: str) -> ServiceCounters:
         """Return the running totals of a service, such as ``ots``, which all its clients and servers share."""
-        return self._kuafu.counters(service)
+        return self._kuafu.get_counters(service)
 
-    def counters_of(self, call: IncomingCall) -> ServiceCounters:
+    def get_call_counters(self, call: IncomingCall) -> ServiceCounters:
         """Return the running totals of the service to which an incoming call counts."""
         kind = getattr(call.message, "payload_type", type(call.message))
-        return self.counters(self.service or method_name(kind).partition(".")[0])
+        return self.get_counters(self.service or format_method_name(kind).partition(".")[0])
 
     # State established before time 0
 
-    def know(self, address: str) -> None:
+    def preload_connection(self, address: str) -> None:
         """Start the run already connected to, and mutually authenticated with, the process at ``address``."""
-        end = self.proxy.preload_end(self._kuafu.proxy_at(address))
+        end = self.proxy.preload_end(self._kuafu.ensure_proxy(address))
         end.proofs[self.incarnation] = None
         other = self._kuafu.process_at(address)
         if other is not None:
             end.other.proofs[other.incarnation] = None
-            self._kuafu.guard.know(self.machine.name, other.credential)
-            self._kuafu.guard.know(other.machine.name, self.credential)
+            self._kuafu.guard.mark_verified(self.machine.name, other.credential)
+            self._kuafu.guard.mark_verified(other.machine.name, self.credential)
 
     # Calling
 
@@ -199,7 +199,7 @@ class Endpoint:
         For a message with an idle timeout (:mod:`.call`), that time counts from the last progress.
         """
         kuafu = self._kuafu
-        target = kuafu.proxies_by_address.get(address) or kuafu.proxy_at(address)
+        target = kuafu.proxies_by_address.get(address) or kuafu.ensure_proxy(address)
         kuafu.last_number = number = kuafu.last_number + 1
         pending = PendingCall(self, number, address, target, target.machine, on_reply, on_error)
         owner = self.owner
@@ -216,7 +216,7 @@ class Endpoint:
         if kuafu.keepalive.troubled:
             kuafu.keepalive.consider(pending)
         size_bytes = wire_bytes(message)
-        pending.method = method = kuafu.method_of(type(message))
+        pending.method = method = kuafu.get_method(type(message))
         method.calls += 1
         method.sent_bytes += size_bytes
         request = self._send(target, address, number, message, size_bytes, now_ns, until_ns, once)
@@ -231,9 +231,9 @@ class Endpoint:
         """
         if self.owner.alive:
             kuafu = self._kuafu
-            target = kuafu.proxies_by_address.get(address) or kuafu.proxy_at(address)
+            target = kuafu.proxies_by_address.get(address) or kuafu.ensure_proxy(address)
             size_bytes = wire_bytes(message)
-            method = kuafu.method_of(type(message))
+            method = kuafu.get_method(type(message))
             method.notes += 1
             method.sent_bytes += size_bytes
             return self._send(target, address, 0, message, size_bytes, kuafu.sim.now, 0)
@@ -261,20 +261,20 @@ class Endpoint:
         kind = type(message)
         capability = self._presented.get(kind, _UNKNOWN)
         if capability is _UNKNOWN:
-            capability = self._present(kind, message)
+            capability = self._present_capability(kind, message)
         if self.incarnation not in end.proofs:
             kuafu.log_in(end, self)
         request = Request(end, self, address, number, message, size_bytes, deadline_ns, capability, once)
         end.query(request)
         return request
 
-    def _present(self, kind: type, message: Any) -> object | None:
+    def _present_capability(self, kind: type, message: Any) -> object | None:
         kuafu = self._kuafu
         need = kuafu.needs.get(kind)
         if need is None:
             # No process serves this message, so no process will require a capability.
             return None
-        capability = kuafu.guard.present(self.credential, need, message)
+        capability = kuafu.guard.choose_capability(self.credential, need, message)
         if isinstance(need.resource, str) or self.credential.is_single:
             self._presented[kind] = capability
         return capability
@@ -293,7 +293,7 @@ class Endpoint:
     def send(self, address: str, message: object, deadline_ns: int) -> CallFuture:
         """Make a call whose result is received later: ``reply = yield endpoint.send(...).receive()``."""
         sent = CallFuture(self)
-        self.call(address, message, deadline_ns, sent.arrived, sent.failed)
+        self.call(address, message, deadline_ns, sent.on_reply, sent.on_error)
         return sent
 
     def query(self, address: str, message: object, deadline_ns: int) -> CallEvent:
@@ -369,13 +369,13 @@ class Endpoint:
 
     def is_separated_from(self, address: str) -> bool:
         """Whether nothing passes to or from the machine of ``address``. This is for elision, not for simulated code."""
-        peer = self._kuafu.proxy_at(address).machine
+        peer = self._kuafu.ensure_proxy(address).machine
         reachable = self._kuafu.network.reachable
         return not (reachable(self.machine, peer) or reachable(peer, self.machine))
 
     def assume_lost_heartbeats(self, address: str, *, since_ns: int, every_ns: int) -> None:
         """Put the connection to ``address`` in the state that elided heartbeats, lost since ``since_ns``, would leave."""
-        peer = self._kuafu.proxy_at(address)
+        peer = self._kuafu.ensure_proxy(address)
         self.proxy.assume_lost_heartbeats(peer, span_ns=self.now_ns - since_ns, every_ns=every_ns)
 
     def elide_heartbeats(self, address: str, more: int) -> None:
@@ -383,7 +383,7 @@ class Endpoint:
 
         The connection does not go idle while that number is positive. ``more`` may be negative.
         """
-        near, far = self.proxy, self._kuafu.proxy_at(address)
+        near, far = self.proxy, self._kuafu.ensure_proxy(address)
         near.heartbeats[far.index] = left = near.heartbeats.get(far.index, 0) + more
         if not left:
             del near.heartbeats[far.index]
@@ -397,7 +397,7 @@ class Endpoint:
         if self._timer is not None:
             self._timer.cancel()
         self._checks_ns = time_ns
-        self._timer = self.owner.timer(max(0, time_ns - self._kuafu.sim.now), self._check_deadlines)
+        self._timer = self.owner.start_timer(max(0, time_ns - self._kuafu.sim.now), self._check_deadlines)
 
     def _check_deadlines(self) -> None:
         checked_ns, self._checks_ns, self._timer = self._checks_ns, _NEVER, None
@@ -448,7 +448,7 @@ class Endpoint:
             self._once[message_class] = None
             if self._replies is None:
                 self._replies = ReplyTable(self.incarnation, self.answer)
-        self._need(message_class, needs)
+        self._register_need(message_class, needs)
 
     def decorate(self, message_class: type, decorator: Callable[[Handler], Handler]) -> None:
         """Replace the handler of a served message class with ``decorator(handler)``."""
@@ -458,16 +458,16 @@ class Endpoint:
         """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
         self._subscribers[message_class] = handler
-        self._need(message_class, needs)
+        self._register_need(message_class, needs)
 
     def admit_only(self, entry: Need) -> None:
         """Also require this permission for every message. Must be called before the port serves anything."""
         assert not self._needs, f"{self.address} serves already"
         self._entry = entry
 
-    def _need(self, message_class: type, needs: Need) -> None:
+    def _register_need(self, message_class: type, needs: Need) -> None:
         assert isinstance(needs, Need), f"{message_class.__name__} is served without saying what it needs"
-        self._needs[message_class] = needs if self._entry is None else needs.together_with(self._entry)
+        self._needs[message_class] = needs if self._entry is None else needs.chain_with(self._entry)
         self._kuafu.needs[message_class] = needs
 
     def receive(self, request: Request) -> None:
@@ -581,7 +581,7 @@ class Endpoint:
         if self._held.pop(request.number, None) is None:
             return
         if request.number not in request.caller.calls and not call.is_shed:
-            self.counters_of(call).abandoned += 1
+            self.get_call_counters(call).abandoned += 1
         self._respond(request, message, error)
         if request.once is not None and self._replies is not None:
             self._replies.store_result(request.once, message, error)
@@ -604,7 +604,7 @@ class Endpoint:
 
     def expire(self, call: IncomingCall) -> None:
         """End a call whose caller has given up and would discard the answer."""
-        self._kuafu.method_of(type(call.message)).expired += 1
+        self._kuafu.get_method(type(call.message)).expired += 1
         call.shed()
         self.answer(call, None, CallError("deadline", self.address))
 
@@ -618,7 +618,7 @@ class Endpoint:
         open_meter(self.sim, "inbox", self.address.removeprefix("tcp://")).add(self.sim.now - self._backlog_since_ns)
         self._backlog_since_ns = self.sim.now
         inbox.is_admitting = True
-        while inbox.backlog and inbox.has_room(inbox.backlog.next_size()):
+        while inbox.backlog and inbox.has_room(inbox.backlog.peek_size_bytes()):
             request: Request = inbox.backlog.pop()
             request.stage = "at-rest"
             request.restart_idle_timeout()

@@ -38,7 +38,7 @@ class FairQueue:
         queue.append((size_bytes, item))
         self.size_bytes += size_bytes
 
-    def next_size(self) -> int:
+    def peek_size_bytes(self) -> int:
         """Size in bytes of the next item. The queue must not be empty."""
         while True:
             for _ in range(len(self._active)):
@@ -59,7 +59,7 @@ class FairQueue:
 
     def pop(self) -> Any:
         """Remove and return the next item."""
-        size_bytes = self.next_size()
+        size_bytes = self.peek_size_bytes()
         flow = self._active[0]
         queue = self._flows[flow]
         _, item = queue.popleft()

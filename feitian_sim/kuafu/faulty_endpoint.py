@@ -30,7 +30,7 @@ class FaultyEndpoint(Endpoint):
     __slots__ = ()
 
     def _admit(self, request: Request) -> None:
-        errors = self._kuafu.errors_of(self.release)
+        errors = self._kuafu.get_release_errors(self.release)
         is_call = bool(request.number)
         errors.calls += is_call
         if not self.release.reads(request.caller.release):
@@ -53,7 +53,7 @@ class FaultyEndpoint(Endpoint):
         if damage is not None and self.release.damages:
             uniform = self._draw("damages", call.request) / self.release.damages
             if uniform < 1:
-                self._kuafu.errors_of(self.release).damaged += 1
+                self._kuafu.get_release_errors(self.release).damaged += 1
                 message = damage(uniform)
         super().answer(call, message, error, late_ns + self.release.answer_ns)
 

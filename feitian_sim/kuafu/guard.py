@@ -39,9 +39,9 @@ class Need:
         resource = self.resource
         return resource if isinstance(resource, str) else resource(message)
 
-    def together_with(self, other: Need) -> Need:
+    def chain_with(self, other: Need) -> Need:
         """This chain of required permissions, with ``other`` appended."""
-        return replace(self, also=other if self.also is None else self.also.together_with(other))
+        return replace(self, also=other if self.also is None else self.also.chain_with(other))
 
 
 class Credential(Protocol):
@@ -79,11 +79,11 @@ class Guard(Protocol):
         """Register a process that starts to use its credential, so that the credential can be renewed."""
         ...
 
-    def know(self, machine: str, credential: Credential) -> None:
+    def mark_verified(self, machine: str, credential: Credential) -> None:
         """Start the run with this credential's contents already known to ``machine``."""
         ...
 
-    def login(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
+    def answer_challenge(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
         """At the caller: the proof that the subject holds its key, and the CPU time to compute it."""
         ...
 
@@ -91,7 +91,7 @@ class Guard(Protocol):
         """At the server: whether ``proof`` answers the challenge ``nonce`` for ``subject``."""
         ...
 
-    def present(self, credential: Credential, need: Need, message: Any) -> object | None:
+    def choose_capability(self, credential: Credential, need: Need, message: Any) -> object | None:
         """At the caller: the capability to send with a message; None if the credential holds none that fits."""
         ...
 
@@ -103,14 +103,14 @@ class Guard(Protocol):
 class Identities(Protocol):
     """Issues credentials to processes when they start."""
 
-    def module(self, role: str, machine: str) -> Credential:
+    def issue_for_module(self, role: str, machine: str) -> Credential:
         """The credential of a platform module, such as ``pangu.chunkserver``, on a machine."""
         ...
 
-    def user(self, name: str) -> Credential:
+    def issue_for_user(self, name: str) -> Credential:
         """Return the credential of the user ``name``."""
         ...
 
-    def operator(self) -> Credential:
+    def issue_for_operator(self) -> Credential:
         """Return the credential of the cluster operator."""
         ...

@@ -428,7 +428,7 @@ class QueuesAreBounded(Invariant):
             )
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Kuafu."""
     return [
         OneOutcome(context.config),

@@ -39,7 +39,7 @@ class Keepalive:
         in_reach = network.reachable(here, call.peer) and network.connected(call.peer, here)
         if not in_reach or network.clogged(here, call.peer):
             if call.suspicion is None:
-                call.suspicion = call.caller.owner.timer(self._keepalive_ns, self._give_up, call)
+                call.suspicion = call.caller.owner.start_timer(self._keepalive_ns, self._give_up, call)
         elif call.broken:
             call.caller.owner.call_later(0, self._give_up, call)
         elif call.suspicion is not None:

@@ -35,14 +35,14 @@ class Balancer:
             minimum = min(self.outstanding.get(address, 0) for address in candidates)
             candidates = [address for address in candidates if self.outstanding.get(address, 0) == minimum]
         elif self._policy == "local-first":
-            nearest = min(self._distance(address) for address in candidates)
-            candidates = [address for address in candidates if self._distance(address) == nearest]
+            nearest = min(self._compute_distance(address) for address in candidates)
+            candidates = [address for address in candidates if self._compute_distance(address) == nearest]
         self._turn += 1
         # Callers that have made equally many calls fail at the same server, and must not all retry at the same one.
         offset = self._stream.child("retry-offset").integer(len(candidates)) if shunned else 0
         return candidates[(self._turn + offset) % len(candidates)]
 
-    def _distance(self, address: str) -> int:
+    def _compute_distance(self, address: str) -> int:
         """Return the distance to a server: 0 on the same machine, 1 in the rack, 2 in the zone, 3 elsewhere."""
         machine = self._machine_of(address)
         if machine is self._machine:

@@ -17,9 +17,9 @@ class MessageTracingEndpoint(Endpoint):
 
     __slots__ = ()
 
-    def _need(self, message_class: type, needs: Need) -> None:
+    def _register_need(self, message_class: type, needs: Need) -> None:
         self.sim.emit(MessageServed(message_class))
-        super()._need(message_class, needs)
+        super()._register_need(message_class, needs)
 
     def _admit(self, request: Request) -> None:
         if self.sim.facts.wants(MessageReceived):

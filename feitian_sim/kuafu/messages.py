@@ -34,7 +34,7 @@ class Text:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return HEADER_BYTES + _text_bytes(self.text)
+        return HEADER_BYTES + _count_text_bytes(self.text)
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,10 +46,10 @@ class TextMap:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return HEADER_BYTES + sum(_text_bytes(key) + _text_bytes(value) for key, value in self.texts.items())
+        return HEADER_BYTES + sum(_count_text_bytes(key) + _count_text_bytes(value) for key, value in self.texts.items())
 
 
-def _text_bytes(text: str) -> int:
+def _count_text_bytes(text: str) -> int:
     return _LENGTH_BYTES + len(text.encode())
 
 

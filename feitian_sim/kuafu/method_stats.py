@@ -19,7 +19,7 @@ def mark_plugin_message(message_class: type[Any]) -> None:
         message_class._is_plugin_message = True
 
 
-def method_name(message_class: type) -> str:
+def format_method_name(message_class: type) -> str:
     """Name of a message class with its subsystem, such as ``pangu.Heartbeat`` or ``oss.ListParts``.
 
     The prefix is ``plugin`` for a message of a user's ``Server``. For any other user-defined class it is the last part
@@ -53,7 +53,7 @@ class Method:
 class ServiceCounters:
     """Running totals of all clients and servers of one service (``pangu``, ``ots`` ...), for its overload metrics.
 
-    Get them once with ``Endpoint.counters(service)``. Clients add to ``operations``, and call :meth:`count_retry`.
+    Get them once with ``Endpoint.get_counters(service)``. Clients add to ``operations``, and call :meth:`count_retry`.
     Servers call ``IncomingCall.shed()``. Kuafu counts ``abandoned`` by itself.
     """
 

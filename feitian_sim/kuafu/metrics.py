@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.measures.metric import Metric, Tables, largest, ratio
+from feitian_sim.kernel.measures.metric import Metric, Tables, compute_ratio, largest
 
 _METHOD = "kuafu.method"
 _CONNECTIONS = ("kuafu.connections", "kuafu.connections_counted")
 
 
-def latency_s(tables: Tables) -> float | None:
+def measure_latency_s(tables: Tables) -> float | None:
     """Mean seconds from call to reply, after the warm-up."""
-    total_s, calls = (tables.growth("kuafu.answered", column) or 0.0 for column in ("latency_s", "calls"))
-    return ratio(total_s, calls)
+    total_s, calls = (tables.measure_growth("kuafu.answered", column) or 0.0 for column in ("latency_s", "calls"))
+    return compute_ratio(total_s, calls)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -38,7 +38,7 @@ METRICS: tuple[Metric, ...] = (
         "kuafu.calls_open_count",
         "",
         "Calls that had neither a reply nor an error at the end of the run (run.unfinished).",
-        lambda tables: float(len(tables.durations(None, _METHOD) or ())),
+        lambda tables: float(len(tables.collect_durations(None, _METHOD) or ())),
         label="RPCs in flight at the end",
         category="level",
     ),
@@ -48,7 +48,7 @@ METRICS: tuple[Metric, ...] = (
         "Mean time from call to reply, over the calls of all processes that were answered after the warm-up, long "
         "polls included (kuafu.answered); the others are in kuafu.calls_failed_count and kuafu.calls_open_count. What "
         "users wait for is in kuafu.rpc_latency_s.",
-        latency_s,
+        measure_latency_s,
         label="RPC latency of all processes",
         category="duration",
     ),

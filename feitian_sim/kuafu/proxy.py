@@ -101,7 +101,7 @@ class Proxy:
         return self.alive and not self.is_paused
 
     def _on_speed_changed(self) -> None:
-        factor = self.machine.cpu.pace_of(self.owner)
+        factor = self.machine.cpu.compute_slowdown(self.owner)
         kuafu, before_ns = self._kuafu, self.take_ns
         self.send_ns = int(kuafu.config.send_cpu * factor)
         self.take_ns = int(kuafu.config.cpu_per_message * factor)
@@ -202,10 +202,10 @@ class Proxy:
         peer.ends[self.index] = far
         return end
 
-    def new_nonce(self, peer: Proxy) -> bytes:
+    def generate_nonce(self, peer: Proxy) -> bytes:
         """Return a unique 16-byte authentication challenge for a new session with ``peer``."""
         number = self._sessions[peer.index] = self._sessions.get(peer.index, 0) + 1
-        return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
+        return self._kuafu.sim.derive_random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
 
     def assume_lost_heartbeats(self, peer: Proxy, *, span_ns: int, every_ns: int) -> None:
         """Start the attempt to connect that would be in flight if heartbeats to ``peer`` had been lost for ``span_ns``.

@@ -39,7 +39,7 @@ from feitian_sim.kuafu.keepalive import Keepalive
 from feitian_sim.kuafu.measured_endpoint import MeasuredEndpoint
 from feitian_sim.kuafu.message_trace import MessageTracingEndpoint
 from feitian_sim.kuafu.messages import RESET_BYTES
-from feitian_sim.kuafu.method_stats import Method, ServiceCounters, method_name
+from feitian_sim.kuafu.method_stats import Method, ServiceCounters, format_method_name
 from feitian_sim.kuafu.one_sided import OneSidedConnections
 from feitian_sim.kuafu.open_connections import OpenConnections
 from feitian_sim.kuafu.proxy import Proxy
@@ -137,13 +137,13 @@ class Kuafu:
 
     # Ports
 
-    def endpoint(self, owner: Owner, machine: Machine, port: int, credential: Credential) -> Endpoint:
+    def open_endpoint(self, owner: Owner, machine: Machine, port: int, credential: Credential) -> Endpoint:
         """Open ``port`` of ``machine`` for a process. Raises :class:`AddressInUse`."""
         address = str(TcpAddress(machine.name, port))
-        present = self._endpoints.get(address)
-        if present is not None and present.alive:
+        existing = self._endpoints.get(address)
+        if existing is not None and existing.alive:
             raise AddressInUse(f"{address} is held by a live process")
-        proxy = self.proxies_by_address.get(address) or self.proxy_at(address)
+        proxy = self.proxies_by_address.get(address) or self.ensure_proxy(address)
         if not self.config.proxies:
             proxy.boot(owner)
         release = machine.release_of(owner)
@@ -154,12 +154,12 @@ class Kuafu:
         owner.on_death(lambda: self._shut(endpoint))
         return endpoint
 
-    def next_incarnation(self) -> int:
+    def allocate_incarnation(self) -> int:
         """Return a new incarnation number, which distinguishes a process from earlier ones at its address."""
         self._incarnations += 1
         return self._incarnations
 
-    def proxy_at(self, address: str) -> Proxy:
+    def ensure_proxy(self, address: str) -> Proxy:
         """Return the proxy for an address: one per machine, or one per process if shared proxies are off."""
         proxy = self.proxies_by_address.get(address)
         if proxy is None:
@@ -172,7 +172,7 @@ class Kuafu:
             self.proxies_by_address[address] = proxy
         return proxy
 
-    def in_zone_of(self, machine: Machine, addresses: Sequence[str]) -> Sequence[str]:
+    def select_in_zone(self, machine: Machine, addresses: Sequence[str]) -> Sequence[str]:
         """Return the addresses in the zone of ``machine``; all of them if it has none, or if there are no zones."""
         if not self._has_zones:
             return addresses
@@ -208,18 +208,18 @@ class Kuafu:
         self.callers.pop(endpoint.incarnation, None)
         endpoint.die()
 
-    def method_of(self, kind: type) -> Method:
+    def get_method(self, kind: type) -> Method:
         """The counters of a message class."""
         method = self._methods.get(kind)
         if method is None:
-            method = self._methods[kind] = Method(method_name(kind))
+            method = self._methods[kind] = Method(format_method_name(kind))
         return method
 
-    def counters(self, service: str) -> ServiceCounters:
+    def get_counters(self, service: str) -> ServiceCounters:
         """Return the running totals of a service, such as ``ots``."""
         return self._counters.get(service) or self._counters.setdefault(service, ServiceCounters(service))
 
-    def errors_of(self, release: Release) -> ReleaseErrors:
+    def get_release_errors(self, release: Release) -> ReleaseErrors:
         """Return the error counters of a software release."""
         return self._errors.setdefault(release, ReleaseErrors())
 
@@ -227,7 +227,7 @@ class Kuafu:
 
     def log_in(self, end: ConnectionEnd, endpoint: Endpoint) -> None:
         """At the caller: answer the connection's challenge when a process uses the connection for the first time."""
-        proof, cpu_ns = self.guard.login(endpoint.credential, end.connection.nonce)
+        proof, cpu_ns = self.guard.answer_challenge(endpoint.credential, end.connection.nonce)
         end.proofs[endpoint.incarnation] = proof
         if cpu_ns:
             # The message waits for the signature, which costs CPU time.
@@ -273,11 +273,11 @@ class Kuafu:
         """Return the latency of an empty TCP segment to the peer, or 0 if the path has a fault."""
         if not self.is_path_healthy(machine, peer):
             return 0
-        return self._datacenter.network.message_latency_ns(machine, peer, RESET_BYTES)
+        return self._datacenter.network.compute_message_latency_ns(machine, peer, RESET_BYTES)
 
-    def obstacle(self, machine: Machine, peer: Machine) -> str:
+    def describe_obstacle(self, machine: Machine, peer: Machine) -> str:
         """Return the partition or link that blocks messages to the peer; empty if there is none."""
-        return self._datacenter.network.obstacle(machine, peer)
+        return self._datacenter.network.describe_obstacle(machine, peer)
 
     def is_relaying(self, machine: Machine) -> bool:
         """Whether the machine's proxy passes messages on, or none is needed; ground truth, for measurement only."""
@@ -352,7 +352,7 @@ class Kuafu:
             # If both machines have opened a connection meanwhile, the later one remains.
             if end.connection.forgotten_by is not None or end.near.index in end.far.ends:
                 self.close(end.connection, "reset")
-                for pending in self._calls(end.near, end.far):
+                for pending in self._list_pending_calls(end.near, end.far):
                     pending.broken = True
             else:
                 self.one_sided.remove(end.connection)
@@ -367,7 +367,7 @@ class Kuafu:
         if was_one_sided or end.connection.is_one_sided:
             return
         probe_ns = self.sim.now + self.config.keepalive
-        if any(pending.until_ns > probe_ns for pending in self._calls(end.far, end.near)):
+        if any(pending.until_ns > probe_ns for pending in self._list_pending_calls(end.far, end.near)):
             # Callers at the other end probe after the keepalive time, and learn that the connection is unknown here.
             self.wire.call_later(self.config.keepalive, self._fail_calls, end.far, end.near, "reset", self.sim.now)
 
@@ -383,12 +383,12 @@ class Kuafu:
 
     def _fail_calls(self, near: Proxy, far: Proxy, reason: ErrorKind, until_ns: int | None = None) -> None:
         """Fail pending calls from proxy ``near`` to proxy ``far``; with ``until_ns``, only those made by then."""
-        for pending in self._calls(near, far):
+        for pending in self._list_pending_calls(near, far):
             if until_ns is None or pending.since_ns <= until_ns:
                 pending.caller.fail_call(pending.number, CallError(reason, pending.address))
 
     @staticmethod
-    def _calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
+    def _list_pending_calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
         """The pending calls from one proxy's processes to another's."""
         for endpoint in [source for source in near.endpoints.values() if source.calls]:
             yield from [pending for pending in endpoint.calls.values() if pending.proxy is far]

@@ -115,13 +115,13 @@ class ServiceCaller:
         is_of_workload: bool = False,
     ) -> None:
         self._is_of_workload = is_of_workload
-        self._counters = endpoint.counters(service) if service else ServiceCounters()
+        self._counters = endpoint.get_counters(service) if service else ServiceCounters()
         self._prefers_own_zone = prefers_own_zone
         self._endpoint = endpoint
         self._resolver = resolver
         self._policy = (retry or _DEFAULT_RETRY()).build(stream)
         self._services: dict[str, ServiceAddresses] = {}
-        self.balancer = Balancer(balance, endpoint.machine, endpoint.machine_at, stream)
+        self.balancer = Balancer(balance, endpoint.machine, endpoint.get_machine, stream)
         self._numbers = 0
         #: Number of repeated attempts.
         self.retries = 0
@@ -153,7 +153,7 @@ class ServiceCaller:
     def send(self, target: str, message: object, deadline_ns: int, *, repeatable: bool = False) -> CallFuture:
         """Make a call whose result is received later: ``reply = yield caller.send(...).receive()``."""
         sent = CallFuture(self._endpoint)
-        self.call(target, message, deadline_ns, sent.arrived, sent.failed, repeatable=repeatable)
+        self.call(target, message, deadline_ns, sent.on_reply, sent.on_error, repeatable=repeatable)
         return sent
 
     def _resolve(self, call: ServiceCall) -> None:
@@ -198,7 +198,9 @@ class ServiceCaller:
             address = call.address
         elif addresses:
             is_local = self._prefers_own_zone and not call.tried
-            address = self.balancer.choose(self._endpoint.in_own_zone(addresses) if is_local else addresses, call.tried)
+            address = self.balancer.choose(
+                self._endpoint.select_in_own_zone(addresses) if is_local else addresses, call.tried
+            )
         else:
             self._on_error(call, "", CallError("unavailable", call.target, "no server found for this name"))
             return

@@ -22,7 +22,7 @@ from feitian_sim.kuafu.facts import (
     RequestChecked,
 )
 from feitian_sim.kuafu.guard import Need
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 
 if TYPE_CHECKING:
     from feitian_sim.kuafu.proxy import Proxy
@@ -67,14 +67,14 @@ class TracedConnectionEnd(ConnectionEnd):
                 requester = request.end
                 assert isinstance(requester, TracedConnectionEnd), "all connection ends of a run are traced, or none"
                 frees, frees_bytes = requester._name_of(request), request.size_bytes
-            stream = "" if envelope in self._unordered else self._stream_of(envelope)
+            stream = "" if envelope in self._unordered else self._get_stream_name(envelope)
             self._unordered.discard(envelope)
             self._sim.emit(
                 EnvelopeArrived(
                     self._name_of(envelope),
                     stream,
                     _sort_of(envelope),
-                    _number_of(envelope),
+                    _get_call_number(envelope),
                     _credit_of(envelope),
                     frees,
                     frees_bytes,
@@ -105,10 +105,10 @@ class TracedConnectionEnd(ConnectionEnd):
                 EnvelopeLeft(
                     account=self._name_of(envelope),
                     window_bytes=account.window,
-                    stream=self._stream_of(envelope),
-                    flow=_flow_of(envelope),
+                    stream=self._get_stream_name(envelope),
+                    flow=_get_flow_key(envelope),
                     sort=_sort_of(envelope),
-                    number=_number_of(envelope),
+                    number=_get_call_number(envelope),
                     size_bytes=_credit_of(envelope),
                     used_bytes=account.used,
                     at_handshake=self._at_handshake,
@@ -124,7 +124,7 @@ class TracedConnectionEnd(ConnectionEnd):
                 self._kuafu.config.quantum,
                 flow,
                 _sort_of(envelope),
-                _number_of(envelope),
+                _get_call_number(envelope),
                 _credit_of(envelope),
             )
         )
@@ -142,9 +142,9 @@ class TracedConnectionEnd(ConnectionEnd):
 
     def _format_account(self, key: AccountKey) -> str:
         address, kind, channel, bulk = key
-        return f"{self._name}/{address}/{method_name(kind)}/{channel}{'/bulk' if bulk else ''}"
+        return f"{self._name}/{address}/{format_method_name(kind)}/{channel}{'/bulk' if bulk else ''}"
 
-    def _stream_of(self, envelope: Envelope) -> str:
+    def _get_stream_name(self, envelope: Envelope) -> str:
         """Return the name of the ordered stream to which an envelope belongs, or an empty string.
 
         Requests and answers are sequenced only while per-message faults are injected.
@@ -169,9 +169,11 @@ class TracedEndpoint(Endpoint):
         self._rejected = ""
         sim.emit(RequestArrived(machine, subject))
         super().receive(request)
-        needs, shown = _needs(need, request.message), str(request.capability or "")
+        needs, shown = _format_needs(need, request.message), str(request.capability or "")
         sim.emit(
-            RequestChecked(machine, subject, _checks(need), self._rejected, needs, shown, self.machine.clock.wall_ns)
+            RequestChecked(
+                machine, subject, _count_checks(need), self._rejected, needs, shown, self.machine.clock.wall_ns
+            )
         )
 
     def _deny(self, request: Request, reason: str) -> None:
@@ -181,18 +183,20 @@ class TracedEndpoint(Endpoint):
     def _admit(self, request: Request) -> None:
         kind = type(request.message)
         subject = request.caller.credential.subject
-        admitted = RequestAdmitted(self.address, self.machine.name, subject, kind.__name__, _checks(self._needs[kind]))
+        admitted = RequestAdmitted(
+            self.address, self.machine.name, subject, kind.__name__, _count_checks(self._needs[kind])
+        )
         self.sim.emit(admitted)
         super()._admit(request)
 
 
-def _checks(need: Need) -> int:
-    return 1 if need.also is None else 1 + _checks(need.also)
+def _count_checks(need: Need) -> int:
+    return 1 if need.also is None else 1 + _count_checks(need.also)
 
 
-def _needs(need: Need, message: object) -> str:
+def _format_needs(need: Need, message: object) -> str:
     line = f"{need.permission} {need.of(message)}"
-    return line if need.also is None else f"{line}\n{_needs(need.also, message)}"
+    return line if need.also is None else f"{line}\n{_format_needs(need.also, message)}"
 
 
 def _sort_of(envelope: Envelope) -> str:
@@ -201,11 +205,11 @@ def _sort_of(envelope: Envelope) -> str:
     return "request" if envelope.number else "note"  # type: ignore[union-attr]
 
 
-def _number_of(envelope: Envelope) -> int:
+def _get_call_number(envelope: Envelope) -> int:
     return envelope.request.number if type(envelope) is Response else envelope.number  # type: ignore[union-attr]
 
 
-def _flow_of(envelope: Envelope) -> str:
+def _get_flow_key(envelope: Envelope) -> str:
     return envelope.request.address if type(envelope) is Response else envelope.caller.address  # type: ignore[union-attr]
 
 

@@ -262,7 +262,7 @@ class NuwaClient:
             return self._clock.monotonic_ns
         contact_ns = self._contact_ns
         if self._elision.is_elided(self):
-            contact_ns = max(contact_ns, self._elision.last_elided_ns(self) or 0)
+            contact_ns = max(contact_ns, self._elision.compute_last_elided_ns(self) or 0)
         return contact_ns + self.timeout_ns - self.ping_ns // 2
 
     def _on_connected(self) -> None:
@@ -277,7 +277,7 @@ class NuwaClient:
 
     def _note_contact(self, sent_ns: int) -> None:
         if self._sim.facts.wants(ContactMade):
-            time_ns = self._clock.until(sent_ns)
+            time_ns = self._clock.find_time_ns(sent_ns)
             assert time_ns is not None, "a message was sent in the future"
             self._sim.emit(ContactMade(self.session, time_ns))
         if sent_ns > self._contact_ns:
@@ -287,7 +287,7 @@ class NuwaClient:
         if self._ping is not None:
             self._ping.cancel()
         self._ping_due_ns = self._clock.monotonic_ns + self.ping_ns
-        self._ping = self._clock.timer(self._owner, self._ping_due_ns, self._send_ping)
+        self._ping = self._clock.start_timer(self._owner, self._ping_due_ns, self._send_ping)
 
     def _send_ping(self) -> None:
         if self.is_over or not self.is_connected:
@@ -312,7 +312,7 @@ class NuwaClient:
         self._note_contact(sent_ns)
         self._arm_expiry()
         self._learn_servers(reply)
-        self._delivery.after(reply.events, partial(self._elision.on_ping_answered, self), noop)
+        self._delivery.call_after(reply.events, partial(self._elision.on_ping_answered, self), noop)
 
     def _on_notice_missing(self) -> None:
         """Handle a lost watch notification by switching to another server, which reports the missed changes."""
@@ -322,14 +322,14 @@ class NuwaClient:
         """Restart the timer that ends the session if no server responds within the session timeout."""
         if self._expiry_timer is not None:
             self._expiry_timer.cancel()
-        self._expiry_timer = self._clock.timer(self._owner, self._contact_ns + self.timeout_ns, self._check_expiry)
+        self._expiry_timer = self._clock.start_timer(self._owner, self._contact_ns + self.timeout_ns, self._check_expiry)
 
     def _on_clock_changed(self) -> None:
         """Reschedule the ping and expiry timers after the machine's clock has changed."""
         if self._ping is not None and not self.is_over and not self._elision.is_elided(self):
             self._ping.cancel()
             if self.is_connected:
-                self._ping = self._clock.timer(self._owner, self._ping_due_ns, self._send_ping)
+                self._ping = self._clock.start_timer(self._owner, self._ping_due_ns, self._send_ping)
             self._arm_expiry()
 
     def _check_expiry(self) -> None:
@@ -357,7 +357,7 @@ class NuwaClient:
             self._note_contact(last_elided_ns)
         next_ns = first_ns if last_elided_ns is None else last_elided_ns + self.ping_ns
         self._ping_due_ns = next_ns
-        self._ping = self._clock.timer(self._owner, next_ns, self._send_ping)
+        self._ping = self._clock.start_timer(self._owner, next_ns, self._send_ping)
         self._arm_expiry()
 
     def _on_server_lost(self, connection: int, _: CallError | None, *, is_leaderless: bool = False) -> None:
@@ -571,7 +571,7 @@ class NuwaClient:
             if connection == operation.connection:
                 pause_ns = min(self._config.retry << operation.tries, self._config.backoff_max)
                 operation.tries += 1
-                operation.backoff = self._owner.timer(pause_ns, self._send_again, operation)
+                operation.backoff = self._owner.start_timer(pause_ns, self._send_again, operation)
             self._on_server_lost(connection, None, is_leaderless=True)
             return
         if answer.error == "detached" and not self.is_over:
@@ -679,7 +679,9 @@ class NuwaClient:
 
         def on_reply(reply: Reply) -> None:
             self._learn_servers(reply)
-            self._delivery.after(reply.events if attaches == self._attaches else 0, partial(done, reply.answer), dropped)
+            self._delivery.call_after(
+                reply.events if attaches == self._attaches else 0, partial(done, reply.answer), dropped
+            )
 
         self._endpoint.call(self._addresses[server], message, self._config.request_deadline, on_reply, on_error)
 

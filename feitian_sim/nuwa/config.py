@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Cost, OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
@@ -57,7 +57,7 @@ class NuwaConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="Session timeout of a client, unless the client requested another, in time units; "
         "default 10s. Source: Chubby's lease of 12s (OSDI 2006, sec. 2.8), within ZooKeeper's usual 4 to 40s.",
@@ -73,40 +73,40 @@ class NuwaConfig(StrictModel):
         "Source: design rule 5.",
     )
     value_limit: Annotated[Size, Times(1.5)] = Field(
-        default=written("1MiB"),
+        default=mark_as_text("1MiB"),
         gt=0,
         description="Maximum size of a file, in size units; default 1MiB. Source: the platform's design.",
     )
     request_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("2s"),
+        default=mark_as_text("2s"),
         gt=0,
         description="Timeout after which a client tries another server, in time units; default 2s. Source: "
         "several elections of a leader; a third of ZooKeeper's usual session.",
     )
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="Backoff before a client retries a request that found no leader, in time units; default 100ms. "
         "Source: half of the time that an election takes.",
     )
     backoff_max: Annotated[Duration, Times(0.5)] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="Maximum of that backoff, which doubles each time, in time units; default 1s. Source: gRPC's retry "
         "design (proposal A6).",
     )
     read_cpu: Annotated[Duration, Cost()] = Field(
-        default=written("10us"),
+        default=mark_as_text("10us"),
         description="CPU time of a server for each read, beside its messages, in time units; default 10us. Source: "
         "the order of ZooKeeper's, ATC 2010, sec. 5.1: some 30,000 reads a second and server, messages included.",
     )
     write_cpu: Annotated[Duration, Cost()] = Field(
-        default=written("10us"),
+        default=mark_as_text("10us"),
         description="CPU time of a server for each write that it takes from a client, beside messages and the log, "
         "in time units; default 10us. Source: as read_cpu.",
     )
     apply_cpu: Annotated[Duration, Cost(), Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="CPU time for each write on the one thread that applies them, in time units; default 0s, for a tree "
         "in memory. Source: to be fitted to a store with a database, as in the preset etcd.",
     )

@@ -21,7 +21,7 @@ SERVICES = "/service/"
 Listener = Callable[[tuple[str, ...]], object]
 
 
-def directory_of(service: str) -> str:
+def format_service_directory(service: str) -> str:
     """The directory in which the servers of a service register."""
     return f"{SERVICES}{service}/"
 
@@ -32,15 +32,15 @@ class NamedService(Protocol):
     #: How long a dead server stays registered.
     session_ns: int
 
-    def candidates(self) -> Sequence[str]:
+    def list_candidates(self) -> Sequence[str]:
         """Return the machines on which the service has live processes."""
         ...
 
-    def absent(self) -> Sequence[str]:
+    def list_absent(self) -> Sequence[str]:
         """Return the machines whose live processes do not take part in the service's leader election."""
         ...
 
-    def addresses(self) -> Sequence[str]:
+    def list_addresses(self) -> Sequence[str]:
         """The addresses to which its name should resolve."""
         ...
 
@@ -53,7 +53,7 @@ class Registration:
 
     def __init__(self, client: NuwaClient, service: str, name: str, address: str) -> None:
         self._client = client
-        self._path = directory_of(service) + name
+        self._path = format_service_directory(service) + name
         self._address = address
         self._is_wanted = False
         self._is_writing = False
@@ -166,7 +166,7 @@ class Resolver:
         """Start with addresses that have been known and watched since before time 0."""
         if service not in self._services and self._client is not None:
             self._services[service] = Followed(addresses, True)
-            self._client.preload_watch(directory_of(service), "names", lambda _: self.check(service))
+            self._client.preload_watch(format_service_directory(service), "names", lambda _: self.check(service))
 
     def check(self, service: str) -> None:
         """Read a service's server list and watch it for changes."""
@@ -175,7 +175,7 @@ class Resolver:
             return
         client.read(
             "values",
-            directory_of(service),
+            format_service_directory(service),
             lambda answer: self._read(service, answer),
             watch=lambda _: self.check(service),
         )

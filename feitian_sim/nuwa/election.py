@@ -86,7 +86,7 @@ class Candidate:
             self._check = object()
             self._client.preload_watch(before, "node", self._bind_to_check(self.check))
         else:
-            self.token = token_of(1, path)
+            self.token = compute_fencing_token(1, path)
 
     @property
     def path(self) -> str:
@@ -173,7 +173,7 @@ class Candidate:
             self._check = object()
             self._owner.call_later(self._client.ping_ns // 2, self._bind_to_check(self.check))
             return
-        self.token = token_of(answer.value.created_zxid, self._path)
+        self.token = compute_fencing_token(answer.value.created_zxid, self._path)
         self._sim.emit(Elected(self._directory, self._client.name, self.token))
         self._sim.trace(ProcessChanged, self._client.address, "becomes the leader")
         self._on_elected(self.token)
@@ -182,7 +182,7 @@ class Candidate:
 
     def _on_suspended(self) -> None:
         if self.holds:
-            self._lease_timer = self._clock.timer(self._owner, self._client.lease_until_ns, self._depose)
+            self._lease_timer = self._clock.start_timer(self._owner, self._client.lease_until_ns, self._depose)
 
     def _on_clock_changed(self) -> None:
         """Reschedule the lease timer after the machine's clock has changed."""
@@ -209,6 +209,6 @@ class Candidate:
             self._on_deposed()
 
 
-def token_of(created_zxid: int, path: str) -> int:
+def compute_fencing_token(created_zxid: int, path: str) -> int:
     """Return a candidate's fencing token, ordered by its file's creation log slot, then sequence number."""
     return (created_zxid << _SEQUENCE_BITS) + int(path.rpartition("-")[2])

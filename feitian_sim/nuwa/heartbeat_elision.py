@@ -61,7 +61,7 @@ class HeartbeatElision:
         leader.arm_expiry()
         client.stop_pinging()
 
-    def last_elided_ns(self, client: NuwaClient) -> int | None:
+    def compute_last_elided_ns(self, client: NuwaClient) -> int | None:
         """Time of the last elided (not simulated) ping; None if pings are being sent or none was due yet."""
         entry = self._elided.get(client)
         if entry is None or self._sim.now < entry[1]:
@@ -104,8 +104,8 @@ class HeartbeatElision:
         entry = self._elided.get(client)
         if entry is None:
             return
-        self._sim.starts(f"session {client.session}", f"nothing comes from {client.name}")
-        last_ns = self.last_elided_ns(client)
+        self._sim.note_condition_start(f"session {client.session}", f"nothing comes from {client.name}")
+        last_ns = self.compute_last_elided_ns(client)
         del self._elided[client], self._of_session[client.session]
         self._doubted.pop(client.session, None)
         del self._elided_on[client.machine.index][client]
@@ -123,7 +123,7 @@ class HeartbeatElision:
         """Stop ping elision for a client that died or ended its session, and mark the session as abandoned."""
         self.end(client)
         if client.session:
-            self._sim.starts(f"session {client.session}", f"{client.name} is gone")
+            self._sim.note_condition_start(f"session {client.session}", f"{client.name} is gone")
             self.abandoned.setdefault(client.session, self._sim.now)
 
     def _find_followed_leader(self) -> NuwaServer | None:

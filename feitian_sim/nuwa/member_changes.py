@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Daemon, Machine
-from feitian_sim.hardware.server_placement import best_replacement
+from feitian_sim.hardware.server_placement import choose_replacement
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.facts import MemberChangeStarted
@@ -66,7 +66,7 @@ class MemberChanges:
             self._installed(daemon)
             daemon.start()
         self._endpoint.sim.trace(MemberChangeStarted, leaving, joining)
-        old, new = (self._server_on(name).address if name else "" for name in (leaving, joining))
+        old, new = (self._get_server(name).address if name else "" for name in (leaving, joining))
         self._withdraw = self._operator.replace(old, new, self._on_change_ended)
 
     def _on_change_ended(self, rejection: str) -> None:
@@ -75,12 +75,12 @@ class MemberChanges:
         leaving, _ = self._changes.popleft()
         if leaving:
             self._given_up.add(leaving)
-            daemon = self._cell.daemons[self._server_on(leaving).number]
+            daemon = self._cell.daemons[self._get_server(leaving).number]
             daemon.release = None
             daemon.kill()
         self._advance()
 
-    def _server_on(self, machine: str) -> NuwaServer:
+    def _get_server(self, machine: str) -> NuwaServer:
         return next(server for server in self._cell.servers if server.machine.name == machine)
 
     def _check(self) -> None:
@@ -119,4 +119,4 @@ class MemberChanges:
             for name, machine in self._machines.items()
             if name not in self._taken and machine.up and machine.disks
         ]
-        return best_replacement((machine for machine in free if not machine.disks[-1].failed), members, lost)
+        return choose_replacement((machine for machine in free if not machine.disks[-1].failed), members, lost)

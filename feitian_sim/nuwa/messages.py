@@ -6,7 +6,7 @@ from typing import Literal
 
 from feitian_sim.kernel import record
 from feitian_sim.nuwa.commands import Change, Command, EndSession, Multi, OpenSession
-from feitian_sim.nuwa.paths import common_directory
+from feitian_sim.nuwa.paths import find_common_directory
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.watches import Watch
 
@@ -80,7 +80,7 @@ class Write:
     def path(self) -> str:
         """The path that is changed; for a ``Multi``, the deepest directory that contains all its paths."""
         if isinstance(self.change, Multi):
-            return common_directory([change.path for change in self.change.changes])
+            return find_common_directory([change.path for change in self.change.changes])
         return self.change.path
 
 
@@ -184,6 +184,6 @@ class Replacement:
     servers: Servers = ()
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error in a server's reply to a client, if there is one."""
     return (answer.answer.error,) if isinstance(answer, Reply) and answer.answer.error else ()

@@ -6,9 +6,24 @@ from collections.abc import Callable, Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import among, peek, select
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted, rows
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, find_loads, per_active_s, request_latencies
+from feitian_sim.kernel.measures.columns import is_among, peek, select
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Durations,
+    Measured,
+    Metric,
+    Tables,
+    count,
+    lasted,
+    select_rows,
+)
+from feitian_sim.kernel.measures.request_latency import (
+    FAILURES_COUNT,
+    compute_per_active_s,
+    find_loads,
+    request_latencies,
+)
 from feitian_sim.nuwa.facts import STATE_ERRORS
 
 _OPERATION = "nuwa.operation"
@@ -25,7 +40,7 @@ def is_failure(code: str) -> bool:
 
 def _select_load_operations(tables: Tables, columns: Mapping[str, Column]) -> Mapping[str, Column]:
     """Return the operations of nuwa workload clients, excluding those of the platform's own clients."""
-    loads = tuple(f"{load}-" for load in tables.column("nuwa.account", "load").astype(str))
+    loads = tuple(f"{load}-" for load in tables.read_column("nuwa.account", "load").astype(str))
     if not columns or not loads:
         return {}
     return select(columns, _is_owned(columns, loads))
@@ -33,28 +48,28 @@ def _select_load_operations(tables: Tables, columns: Mapping[str, Column]) -> Ma
 
 def _is_owned(columns: Mapping[str, Column], prefixes: tuple[str, ...]) -> Column:
     owners = peek(columns, "owner")
-    return among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(prefixes)])
+    return is_among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(prefixes)])
 
 
 def _collect_latencies(tables: Tables, *, writes: bool) -> Durations | None:
-    columns = _select_load_operations(tables, tables.settled(_OPERATION))
+    columns = _select_load_operations(tables, tables.select_after_warmup(_OPERATION))
     if columns:
-        columns = select(columns, among(peek(columns, "op"), _WRITES) == writes)
+        columns = select(columns, is_among(peek(columns, "op"), _WRITES) == writes)
     what = _WRITES if writes else _READS
     return request_latencies(tables, _OPERATION, *what, ended=columns, is_failure=is_failure)
 
 
-def _latency(writes: bool) -> Callable[[Tables], Measured]:
+def _build_latency_measure(writes: bool) -> Callable[[Tables], Measured]:
     return lambda tables: _collect_latencies(tables, writes=writes)
 
 
-def _rate(writes: bool) -> Callable[[Tables], Measured]:
+def _build_rate_measure(writes: bool) -> Callable[[Tables], Measured]:
     def measure(tables: Tables) -> Measured:
-        found = _collect_latencies(tables, writes=writes)
-        if found is None:
+        latencies = _collect_latencies(tables, writes=writes)
+        if latencies is None:
             return None
         loads = find_loads(tables, _OPERATION, tuple(_WRITES if writes else _READS))
-        return per_active_s(tables, _OPERATION, len(found.ended), loads=loads)
+        return compute_per_active_s(tables, _OPERATION, len(latencies.ended), loads=loads)
 
     return measure
 
@@ -63,10 +78,10 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
     """Return a function that measures the longest time in which writes (or reads) were tried and none succeeded."""
 
     def measure(tables: Tables) -> Measured:
-        still = tables.durations(None, _OPERATION, *(_WRITES if writes else _READS))
+        still = tables.collect_durations(None, _OPERATION, *(_WRITES if writes else _READS))
         open_s = np.concatenate([still.open, still.recurring]) if still is not None else np.zeros(0)
         columns = _select_load_operations(tables, tables.columns(_OPERATION))
-        requested = among(peek(columns, "op"), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
+        requested = is_among(peek(columns, "op"), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
         if not len(open_s) and not requested.any():
             return None
         columns = select(columns, requested)
@@ -95,18 +110,18 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
 
 def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:
     """Whether any workload that issued the operations in ``columns`` still had operations to start."""
-    complete = tables.column("run.load_complete", "load").astype(str)
-    loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)
+    complete = tables.read_column("run.load_complete", "load").astype(str)
+    loads = np.setdiff1d(tables.read_column("nuwa.account", "load").astype(str), complete)
     return bool(_is_owned(columns, tuple(f"{load}-" for load in loads)).any())
 
 
-def _session_expiry_s(tables: Tables) -> Measured:
+def _measure_session_expiry_s(tables: Tables) -> Measured:
     expired = tables.columns(_EXPIRED)
-    return tables.durations(expired["time_s"] - expired["last_heartbeat_s"] if expired else None, _EXPIRED)
+    return tables.collect_durations(expired["time_s"] - expired["last_heartbeat_s"] if expired else None, _EXPIRED)
 
 
 def _count_lost_client_sessions(tables: Tables) -> Measured:
-    lost = rows(tables.columns("nuwa.session_lost"), is_of_workload=True, reason=("expired", "out of touch"))
+    lost = select_rows(tables.columns("nuwa.session_lost"), is_of_workload=True, reason=("expired", "out of touch"))
     # The id is 0 if the session never opened.
     return float(np.count_nonzero(lost.get("session", ())))
 
@@ -117,7 +132,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from call to answer of each read of a nuwa load that succeeded after the warm-up (nuwa.operation). A read "
         "that had no answer counts with the time until the end of the run. " + FAILURES_COUNT,
-        _latency(False),
+        _build_latency_measure(False),
         label="Nuwa read latency",
         category="duration",
         better="lower",
@@ -129,7 +144,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from call to answer of each create, put, delete or multi of a nuwa load that succeeded after the warm-up "
         "(nuwa.operation). One that had no answer counts with the time until the end of the run. " + FAILURES_COUNT,
-        _latency(True),
+        _build_latency_measure(True),
         label="Nuwa write latency",
         category="duration",
         better="lower",
@@ -140,7 +155,7 @@ METRICS: tuple[Metric, ...] = (
         "nuwa.reads_per_s",
         "1/s",
         "Reads of nuwa loads that succeeded, over the loads' active time after the warm-up.",
-        _rate(False),
+        _build_rate_measure(False),
         label="Nuwa read throughput",
         category="rate",
         better="higher",
@@ -149,7 +164,7 @@ METRICS: tuple[Metric, ...] = (
         "nuwa.writes_per_s",
         "1/s",
         "Writes of nuwa loads that succeeded, over the loads' active time after the warm-up.",
-        _rate(True),
+        _build_rate_measure(True),
         label="Nuwa write throughput",
         category="rate",
         better="higher",
@@ -181,7 +196,7 @@ METRICS: tuple[Metric, ...] = (
         "Time since the last heartbeat of a session's client, at any leader, when the session was declared expired "
         "(nuwa.session_expired). A session whose client died or gave it up and that had not expired counts with the time "
         "from then until the end of the run.",
-        _session_expiry_s,
+        _measure_session_expiry_s,
         label="time to expire a Nuwa session",
         category="duration",
         statistics=True,

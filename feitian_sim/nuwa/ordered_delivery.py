@@ -55,7 +55,7 @@ class OrderedDelivery:
         for _, say, _ in held:
             say()
 
-    def after(self, notices: int, say: Say, dropped: Say) -> None:
+    def call_after(self, notices: int, say: Say, dropped: Say) -> None:
         """Call ``say()`` once ``notices`` notifications have arrived or the session is over.
 
         ``dropped()`` is called instead if the client switches servers first.
@@ -65,7 +65,7 @@ class OrderedDelivery:
             return
         self._held.append((notices, say, dropped))
         if self._missing is None:
-            self._missing = self._owner.timer(self._timeout_ns, self._give_up)
+            self._missing = self._owner.start_timer(self._timeout_ns, self._give_up)
 
     def take(self, fired: Fired) -> None:
         """Buffer a notification, then deliver all that are now in order, with the answers that waited for them."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 ROOT = "/"
 
 
-def failure_reason(path: str) -> str:
+def explain_invalid_path(path: str) -> str:
     """Return the reason why ``path`` is invalid, or an empty string if it is valid."""
     if not path.startswith("/"):
         return f"{path!r} is not absolute: a path begins with /"
@@ -23,7 +23,7 @@ def is_directory(path: str) -> bool:
     return path.endswith("/")
 
 
-def parent_of(path: str) -> str:
+def get_parent(path: str) -> str:
     """The directory that contains the path. The root has none."""
     assert path != ROOT, "the root stands in no directory"
     return path[: path.rstrip("/").rindex("/") + 1]
@@ -34,12 +34,12 @@ def toggle_slash(path: str) -> str:
     return path[:-1] if is_directory(path) else path + "/"
 
 
-def common_directory(paths: list[str]) -> str:
+def find_common_directory(paths: list[str]) -> str:
     """Return the deepest directory that contains all paths, or the root if ``paths`` is empty."""
     if not paths:
         return ROOT
     shortest, longest = min(paths), max(paths)
-    same = 0
-    while same < min(len(shortest), len(longest)) and shortest[same] == longest[same]:
-        same += 1
-    return shortest[: shortest.rfind("/", 0, same) + 1] or ROOT
+    prefix_length = 0
+    while prefix_length < min(len(shortest), len(longest)) and shortest[prefix_length] == longest[prefix_length]:
+        prefix_length += 1
+    return shortest[: shortest.rfind("/", 0, prefix_length) + 1] or ROOT

@@ -24,7 +24,7 @@ CELL = "nuwa://cell"
 _SESSIONS = f"{CELL}/.sessions"
 
 
-def _path(message: Any) -> str:
+def _format_resource_path(message: Any) -> str:
     return CELL + str(message.path)
 
 
@@ -40,8 +40,8 @@ SERVER_NEEDS: dict[type, Need] = {
     Ping: _SESSION,
     Close: _SESSION,
     Detach: _SESSION,
-    Read: Need("read", _path),
-    Write: Need("write", _path),
+    Read: Need("read", _format_resource_path),
+    Write: Need("write", _format_resource_path),
     Forward: _SERVERS,
     FreshRead: _SERVERS,
     Touch: _SERVERS,

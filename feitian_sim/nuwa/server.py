@@ -41,13 +41,13 @@ from feitian_sim.nuwa.messages import (
     Touch,
     Write,
 )
-from feitian_sim.nuwa.paths import ROOT, parent_of
+from feitian_sim.nuwa.paths import ROOT, get_parent
 from feitian_sim.nuwa.permissions import SERVER_NEEDS
 from feitian_sim.nuwa.results import Answer, make_error
 from feitian_sim.nuwa.session_expiry import SessionExpiry
 from feitian_sim.nuwa.state import NuwaState
-from feitian_sim.nuwa.trace import describe_applied, tree_sum
-from feitian_sim.nuwa.watches import Watch, WatchTable, changes_below, has_changed
+from feitian_sim.nuwa.trace import compute_tree_checksum, describe_applied
+from feitian_sim.nuwa.watches import Watch, WatchTable, has_changed, list_changes_below
 from feitian_sim.replog import Group, ReplicatedLog
 
 NUWA_PORT = 7200
@@ -180,8 +180,8 @@ class NuwaServer:
         self.attached = {}
         self._deleted = {}
         self._expiry_timer = None
-        credential = self._identities.module(NUWA_ROLE, self.machine.name)
-        self._endpoint: Endpoint = self._kuafu.endpoint(owner, self.machine, NUWA_PORT, credential)
+        credential = self._identities.issue_for_module(NUWA_ROLE, self.machine.name)
+        self._endpoint: Endpoint = self._kuafu.open_endpoint(owner, self.machine, NUWA_PORT, credential)
         self._waiting = []
         self._proposed = {}
         apply_ns = self._config.apply_cpu
@@ -269,7 +269,7 @@ class NuwaServer:
     def _replace(self, call: IncomingCall) -> None:
         """Advance the replacement of a server by one step."""
         log, order = self.log, call.message
-        leaving, joining = self._group.number_of(order.leaving), self._group.number_of(order.joining)
+        leaving, joining = self._group.find_member_number(order.leaving), self._group.find_member_number(order.joining)
         if (order.leaving and leaving is None) or (order.joining and joining is None):
             call.reply(Replacement("there is no such server", ""))
         elif log is None or not log.is_leader:
@@ -290,9 +290,9 @@ class NuwaServer:
             if isinstance(command, OpenSession) and answer.ok:
                 self._sim.emit(SessionBootstrapped(answer.value, command.timeout_ns))
         for change in self.state.take_changes():
-            self._sim.starts(f"nuwa:/{change.path}")
+            self._sim.note_condition_start(f"nuwa:/{change.path}")
             if change.path != ROOT:
-                self._sim.starts(f"nuwa:/{parent_of(change.path)}")
+                self._sim.note_condition_start(f"nuwa:/{get_parent(change.path)}")
             if change.kind == "deleted":
                 self._deleted[change.path] = change.zxid
             for watch in self.watches.fire(change):
@@ -316,9 +316,9 @@ class NuwaServer:
         self._answer_waiting()
         return answer
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         """Return a snapshot of the state and its size. It includes deleted paths, for watchers that connect later."""
-        image, size_bytes = self.state.image()
+        image, size_bytes = self.state.take_snapshot()
         return (image, dict(self._deleted)), size_bytes + sum(len(path) + 8 for path in self._deleted)
 
     @property
@@ -340,7 +340,7 @@ class NuwaServer:
     def emit_state(self, reason: str) -> None:
         """Emit a checksum of the state for checkers."""
         if self._is_traced:
-            self._sim.emit(StateReported(self.number, self.state.zxid, tree_sum(self.state.tree), reason))
+            self._sim.emit(StateReported(self.number, self.state.zxid, compute_tree_checksum(self.state.tree), reason))
 
     def attach(self, session: int, address: str, watches: tuple[tuple[Watch, int], ...], number: int = 0) -> None:
         """Connect a client to this server. Watches fire immediately for changes that the client has missed."""
@@ -350,7 +350,7 @@ class NuwaServer:
         for watch, since_zxid in watches:
             if watch.what == "below":
                 self.watches.add(watch)
-                for zxid, path, kind in changes_below(self.state.tree, self._deleted, watch.path, since_zxid):
+                for zxid, path, kind in list_changes_below(self.state.tree, self._deleted, watch.path, since_zxid):
                     self._fire(watch, path, kind, zxid)
             elif has_changed(self.state.tree, self._deleted, watch, since_zxid):
                 self._fire(watch, watch.path, "changed", self.state.zxid)
@@ -384,11 +384,11 @@ class NuwaServer:
         if self.expiry is None:
             return
         assert self._owner is not None
-        due_ns = self.expiry.next_due_ns()
+        due_ns = self.expiry.find_next_due_ns()
         if self._expiry_timer is not None:
             self._expiry_timer.cancel()
         if due_ns is not None:
-            self._expiry_timer = self.machine.clock.timer(self._owner, due_ns, self._expire_silent)
+            self._expiry_timer = self.machine.clock.start_timer(self._owner, due_ns, self._expire_silent)
 
     def _expire_silent(self) -> None:
         """Expire the sessions that are overdue now, once this server is confirmed to be the leader.
@@ -404,7 +404,7 @@ class NuwaServer:
         for session in self.expiry.pop_expired(now_ns):
             # A session without a heartbeat was preloaded at time 0.
             last_ns = self.heartbeats_ns.get(session, 0)
-            self._sim.emit(SessionExpired(session, self.expiry.silent_ns(session, now_ns), last_ns))
+            self._sim.emit(SessionExpired(session, self.expiry.compute_silence_ns(session, now_ns), last_ns))
             self.expiry.forget(session)
             self.log.propose(EndSession(session, True), EndSession(session, True).size_bytes, noop, noop)
         self.arm_expiry()
@@ -551,15 +551,15 @@ class NuwaServer:
 
     def _read_tree(self, kind: ReadKind, path: str) -> Answer:
         tree, zxid = self.state.tree, self.state.zxid
-        self._sim.needs(f"nuwa:/{path}")
+        self._sim.note_prerequisite(f"nuwa:/{path}")
         match kind:
             case "get":
                 return tree.get(path, zxid)
             case "stat":
                 return tree.stat(path, zxid)
             case "names":
-                return tree.names(path, zxid)
-        names = tree.names(path, zxid)
+                return tree.list_names(path, zxid)
+        names = tree.list_names(path, zxid)
         if not names.ok:
             return names
         files = [name for name in names.value if not name.endswith("/")]

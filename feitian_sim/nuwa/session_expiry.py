@@ -56,7 +56,7 @@ class SessionExpiry:
         if session in self._timeouts and at_ns > self._last_seen_ns[session]:
             self._last_seen_ns[session] = at_ns
             if self._extensions_ns.pop(session, 0):
-                heappush(self._due, (self._expires_ns(session), session))
+                heappush(self._due, (self._compute_expiry_ns(session), session))
 
     def mark_alive(self, session: int, sure: bool) -> None:
         """Treat the client as alive without pings if ``sure`` is true; otherwise expect its pings again."""
@@ -67,33 +67,33 @@ class SessionExpiry:
 
     def _expect_pings(self, session: int) -> None:
         self._unconfirmed[session] = None
-        heappush(self._due, (self._expires_ns(session), session))
+        heappush(self._due, (self._compute_expiry_ns(session), session))
 
-    def _expires_ns(self, session: int) -> int:
+    def _compute_expiry_ns(self, session: int) -> int:
         return self._last_seen_ns[session] + self._timeouts[session] + self._extensions_ns.get(session, 0)
 
-    def silent_ns(self, session: int, now_ns: int) -> int:
+    def compute_silence_ns(self, session: int, now_ns: int) -> int:
         """How long the client has been silent towards this leader."""
         return now_ns - self._last_seen_ns[session]
 
     def pop_expired(self, now_ns: int) -> list[int]:
         """Expired sessions, in the order in which they were opened."""
         over: dict[int, None] = {}
-        while (due_ns := self.next_due_ns()) is not None and due_ns <= now_ns:
+        while (due_ns := self.find_next_due_ns()) is not None and due_ns <= now_ns:
             over[heappop(self._due)[1]] = None
         for session in over:
             # It stays in the heap until it has ended.
-            heappush(self._due, (self._expires_ns(session), session))
+            heappush(self._due, (self._compute_expiry_ns(session), session))
         return [session for session in self._timeouts if session in over] if over else []
 
-    def next_due_ns(self) -> int | None:
+    def find_next_due_ns(self) -> int | None:
         """Time at which the next session would expire."""
         due = self._due
         while due:
             due_ns, session = due[0]
             if session not in self._unconfirmed:
                 heappop(due)
-            elif due_ns < (expires_ns := self._expires_ns(session)):
+            elif due_ns < (expires_ns := self._compute_expiry_ns(session)):
                 heapreplace(due, (expires_ns, session))
             else:
                 return due_ns

@@ -171,7 +171,7 @@ class NuwaState:
 
     # Snapshots
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         """A copy of the whole state, and its size in bytes."""
         nodes = {path: node.copy() for path, node in self.tree.nodes.items()}
         sessions = {number: session.copy() for number, session in self.sessions.items()}
@@ -179,7 +179,7 @@ class NuwaState:
         return (self.zxid, nodes, sessions, dict(self._opened), self.tree.size_bytes), size_bytes
 
     def restore(self, image: Any) -> None:
-        """Replace the state with a snapshot made by :meth:`image`."""
+        """Replace the state with a snapshot made by :meth:`take_snapshot`."""
         self.zxid, nodes, sessions, opened, size_bytes = image
         self.tree = Tree(self._limit)
         self.tree.nodes = {path: node.copy() for path, node in nodes.items()}

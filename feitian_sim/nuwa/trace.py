@@ -67,7 +67,7 @@ def _describe_change(change: Change) -> tuple[str, str, str, int, bool, bool]:
             return "multi", "", ";".join(texts), -1, False, False
 
 
-def tree_sum(tree: Tree) -> int:
+def compute_tree_checksum(tree: Tree) -> int:
     """Checksum of a tree, independent of the order of its nodes."""
     total = 0
     for path, node in tree.nodes.items():

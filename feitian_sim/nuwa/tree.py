@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import ROOT, failure_reason, is_directory, parent_of, toggle_slash
+from feitian_sim.nuwa.paths import ROOT, explain_invalid_path, get_parent, is_directory, toggle_slash
 from feitian_sim.nuwa.results import Answer, Stat, make_error
 
 _SEQUENCE_DIGITS = 10
@@ -74,7 +74,9 @@ class Tree:
         """A file's value."""
         node = self.nodes.get(path)
         if node is None:
-            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(
+                zxid, "bad-path" if explain_invalid_path(path) else "no-node", explain_invalid_path(path) or path
+            )
         if is_directory(path):
             return make_error(zxid, "is-directory", path)
         return Answer(zxid, node.value)
@@ -83,7 +85,9 @@ class Tree:
         """A node's properties."""
         node = self.nodes.get(path)
         if node is None:
-            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(
+                zxid, "bad-path" if explain_invalid_path(path) else "no-node", explain_invalid_path(path) or path
+            )
         return Answer(zxid, self._stat(node))
 
     @staticmethod
@@ -99,11 +103,13 @@ class Tree:
             len(node.children),
         )
 
-    def names(self, path: str, zxid: int) -> Answer:
+    def list_names(self, path: str, zxid: int) -> Answer:
         """The names in a directory, sorted."""
         node = self.nodes.get(path)
         if node is None:
-            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(
+                zxid, "bad-path" if explain_invalid_path(path) else "no-node", explain_invalid_path(path) or path
+            )
         if not is_directory(path):
             return make_error(zxid, "bad-request", f"{path} is a file: it has no names in it")
         return Answer(zxid, tuple(sorted(node.children)))
@@ -113,19 +119,19 @@ class Tree:
     def create_rejection_reason(self, change: Create) -> tuple[str, str]:
         """Kind and text of the error that prevents a create; both empty if there is none."""
         path = change.path
-        bad = failure_reason(path) or ("the root is there" if path == ROOT else "")
+        bad = explain_invalid_path(path) or ("the root is there" if path == ROOT else "")
         if bad:
             return "bad-path", bad
         if len(change.value) > self._limit:
             return "too-large", f"{len(change.value)} bytes, {self._limit} is the most"
         if is_directory(path) and (change.value or change.ephemeral):
             return "is-directory", f"{path} is a directory: it has no value and belongs to no session"
-        parent = self.nodes.get(parent_of(path))
+        parent = self.nodes.get(get_parent(path))
         if parent is None:
-            above = toggle_slash(parent_of(path))
+            above = toggle_slash(get_parent(path))
             if above in self.nodes:
                 return "ephemeral-parent" if self.nodes[above].session else "no-parent", f"{above} is a file"
-            return "no-parent", f"{parent_of(path)} is not there"
+            return "no-parent", f"{get_parent(path)} is not there"
         if not change.sequential and (path in self.nodes or toggle_slash(path) in self.nodes):
             return "exists", path
         return "", ""
@@ -135,7 +141,7 @@ class Tree:
         error, text = self.create_rejection_reason(change)
         if error:
             return make_error(zxid, error, text)
-        parent = self.nodes[parent_of(change.path)]
+        parent = self.nodes[get_parent(change.path)]
         path = change.path
         if change.sequential:
             path = self._allocate_name(parent, path)
@@ -143,7 +149,7 @@ class Tree:
         self.nodes[path] = Node(creator, owner, zxid, at_ns, zxid, at_ns, change.value, children_zxid=zxid)
         self.size_bytes += len(path) + len(change.value)
         self._record_children_change(path, zxid)
-        parent.children[path[len(parent_of(path)) :]] = None
+        parent.children[path[len(get_parent(path)) :]] = None
         self.changes.append(Change(path, "created", zxid))
         return Answer(zxid, path)
 
@@ -160,7 +166,7 @@ class Tree:
         """Change a file's value. The answer's value is the new version."""
         node = self.nodes.get(change.path)
         if node is None:
-            bad = failure_reason(change.path)
+            bad = explain_invalid_path(change.path)
             return make_error(zxid, "bad-path" if bad else "no-node", bad or change.path)
         if is_directory(change.path):
             return make_error(zxid, "is-directory", change.path)
@@ -180,7 +186,7 @@ class Tree:
         path = change.path
         node = self.nodes.get(path)
         if node is None or path == ROOT:
-            bad = failure_reason(path) or ("the root stays" if path == ROOT else "")
+            bad = explain_invalid_path(path) or ("the root stays" if path == ROOT else "")
             return make_error(zxid, "bad-path" if bad else "no-node", bad or path)
         if node.children:
             return make_error(zxid, "not-empty", path)
@@ -193,12 +199,12 @@ class Tree:
         """Remove a node without children."""
         node = self.nodes.pop(path)
         self.size_bytes -= len(path) + len(node.value)
-        parent = parent_of(path)
+        parent = get_parent(path)
         del self.nodes[parent].children[path[len(parent) :]]
         self._record_children_change(path, zxid)
         self.changes.append(Change(path, "deleted", zxid))
 
     def _record_children_change(self, path: str, zxid: int) -> None:
-        parent = parent_of(path)
+        parent = get_parent(path)
         self.nodes[parent].children_zxid = zxid
         self.changes.append(Change(parent, "children", zxid))

@@ -130,11 +130,11 @@ def has_changed(tree: Tree, deleted: dict[str, int], watch: Watch, since_zxid: i
     return max(node.created_zxid, node.modified_zxid) > since_zxid
 
 
-def changes_below(
+def list_changes_below(
     tree: Tree, deleted: dict[str, int], directory: str, since_zxid: int
 ) -> list[tuple[int, str, Literal["changed", "deleted"]]]:
     """The last change after ``since_zxid`` of each path below a directory, in order."""
-    found: list[tuple[int, str, Literal["changed", "deleted"]]] = [
+    changes: list[tuple[int, str, Literal["changed", "deleted"]]] = [
         (zxid, path, "deleted")
         for path, zxid in deleted.items()
         if zxid > since_zxid and _is_below(path, directory) and path not in tree.nodes
@@ -142,8 +142,8 @@ def changes_below(
     for path, node in tree.nodes.items():
         zxid = max(node.created_zxid, node.modified_zxid)
         if zxid > since_zxid and _is_below(path, directory):
-            found.append((zxid, path, "changed"))
-    return sorted(found)
+            changes.append((zxid, path, "changed"))
+    return sorted(changes)
 
 
 def _is_below(path: str, directory: str) -> bool:

@@ -18,7 +18,7 @@ from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.commands import Command, Create, OpenSession
 from feitian_sim.nuwa.config import NuwaConfig
-from feitian_sim.nuwa.discovery import SERVICES, NamedService, directory_of
+from feitian_sim.nuwa.discovery import SERVICES, NamedService, format_service_directory
 from feitian_sim.nuwa.facts import SessionExpired
 from feitian_sim.nuwa.heartbeat_elision import HeartbeatElision
 from feitian_sim.nuwa.messages import Servers
@@ -154,7 +154,7 @@ class NuwaCell:
 
     def list_addresses(self, service: str) -> list[str]:
         """The addresses that are registered under the name of a service."""
-        nodes, directory = self.most_advanced.state.tree.nodes, directory_of(service)
+        nodes, directory = self.most_advanced.state.tree.nodes, format_service_directory(service)
         names = nodes[directory].children if directory in nodes else ()
         return [nodes[directory + name].value.decode() for name in names]
 
@@ -233,7 +233,7 @@ class NuwaCell:
         self.started = True
         self._origin.zxid = 1
         self._origin.forget_answers()
-        image, _ = self._origin.image()
+        image, _ = self._origin.take_snapshot()
         emit_bootstrapped(self._sim, self._origin)
         for server in self.servers:
             server.origin = image
@@ -275,11 +275,11 @@ class NuwaCell:
         """
         number = self._clients
         self._clients += 1
-        endpoint = self._kuafu.endpoint(
-            owner, machine, _FIRST_CLIENT_PORT + number, self._identities.user(f"nuwa/{name}")
+        endpoint = self._kuafu.open_endpoint(
+            owner, machine, _FIRST_CLIENT_PORT + number, self._identities.issue_for_user(f"nuwa/{name}")
         )
         addresses = [address for _, address in self.configured]
-        near = endpoint.in_own_zone(addresses)
+        near = endpoint.select_in_own_zone(addresses)
         order_key = name
         if first is None:
             # During the run, a machine cannot know how many clients the others have created.

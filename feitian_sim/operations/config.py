@@ -10,7 +10,7 @@ from feitian_sim.faults.fault import Target, Unit
 from feitian_sim.kernel import Duration, StrictModel
 
 
-def _all_by_default(target: Target) -> Target:
+def _default_mode_to_all(target: Target) -> Target:
     """Default the target's mode to ``all``. Unlike faults, operations need not set a mode."""
     return target if target.mode is not None else target.model_copy(update={"mode": "all"})
 
@@ -24,7 +24,7 @@ class Operation(StrictModel):
         default=None, description="Name in facts and random streams; default o<position>-<kind>.", min_length=1
     )
     at: Duration = Field(description="When the operator issues the command, in time units; no default.")
-    target: Annotated[Target, AfterValidator(_all_by_default)] = Field(
+    target: Annotated[Target, AfterValidator(_default_mode_to_all)] = Field(
         description="Which machines: rack, power_domain, machine, machine_kind or role; all that match, unless mode says "
         "otherwise."
     )

@@ -15,7 +15,7 @@ from feitian_sim.kernel import SECOND, Fact, ScenarioError, Steps, Stream
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.operations.facts import OperationRequested
 from feitian_sim.runtime.leader_finder import LeaderFinder
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.messages import ListAlarms, QueryMetric
 from feitian_sim.workloads.context import LoadContext
@@ -136,7 +136,7 @@ class Controller(CustomLoad):
         """
         self._check_support(kind)
         if kind not in (kinds := sorted({getattr(each, "kind", "") for each in Fact.__subclasses__()})):
-            raise ScenarioError(f"this scenario has no facts of the kind {kind!r}{suggestion(kind, kinds)}")
+            raise ScenarioError(f"this scenario has no facts of the kind {kind!r}{format_suggestion(kind, kinds)}")
         self._missing_facts.add(kind)
         self._context.sim.facts.subscribe(kind, lambda *_: self._missing_facts.discard(kind))
         _check_callback(callback)

@@ -195,7 +195,7 @@ class OperationsEnd(EventualInvariant):
                 )
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of planned operations."""
     if context.core is None:
         return []

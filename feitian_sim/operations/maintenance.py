@@ -25,8 +25,8 @@ class Maintenance:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim = context.sim
-        owner, credential = self._sim.owner(f"load.{self.name}.operator"), context.identities.operator()
-        operator = context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), credential)
+        owner, credential = self._sim.owner(f"load.{self.name}.operator"), context.identities.issue_for_operator()
+        operator = context.kuafu.open_endpoint(owner, context.client_machine(0), context.ports(1), credential)
         self._vacate = partial(context.cells.vacating[self.config.role], operator)
         self._daemons = [daemon for daemon in context.cells.daemons if daemon.role == self.config.role]
         self._leader = context.cells.leaders.get(self.config.role, lambda: None)

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, mark_as_text
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
@@ -19,10 +19,10 @@ class MaintenanceLoad(Load):
     role: str = Field(description="The role whose processes are drawn.")
     think: IntervalDistribution = Field(description="Pause before each process, in time units.")
     duration: DurationDistribution = Field(
-        default=written("0s"), description="Time from when a process is vacated to its restart; default 0s."
+        default=mark_as_text("0s"), description="Time from when a process is vacated to its restart; default 0s."
     )
     stop: Duration | None = Field(default=None, description="No maintenance starts after this time. Default: the end.")
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return scope.subsystem_problems(self.role.partition(".")[0])
+        return scope.list_subsystem_problems(self.role.partition(".")[0])

@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, cast
 
-from feitian_sim.faults.cluster_names import CLIENT_RACK, Places, places, rack_of
-from feitian_sim.faults.targets import amount, candidates, check_target, select
+from feitian_sim.faults.cluster_names import CLIENT_RACK, Places, build_places, parse_rack
+from feitian_sim.faults.targets import check_target, count_selected, list_candidates, select
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Stream
 from feitian_sim.operations.config import MachineAdd, MachineDecommission, Operation
@@ -41,19 +41,19 @@ def plan_operations(
     found = []
     for position, operation in enumerate(operations):
         kind = str(getattr(operation, "kind", ""))
-        names = select(operation.target, candidates(operation.target, operation.unit, where), stream_of[position])
+        names = select(operation.target, list_candidates(operation.target, operation.unit, where), stream_of[position])
         name = operation.name or f"o{position}-{kind}"
         found.append(PlannedOperation(name, operation.at, _ACTIONS[kind], names))
     return sorted(found, key=lambda order: order.at_ns)
 
 
-def absent_at_start(found: Sequence[PlannedOperation]) -> tuple[str, ...]:
+def list_absent_at_start(found: Sequence[PlannedOperation]) -> tuple[str, ...]:
     """Return the machines that are absent at the start because their first operation is ``machine-add``."""
-    first: dict[str, str] = {}
+    first_actions: dict[str, str] = {}
     for order in found:
         for machine in order.machines:
-            first.setdefault(machine, order.action)
-    return tuple(machine for machine, action in first.items() if action == "add")
+            first_actions.setdefault(machine, order.action)
+    return tuple(machine for machine, action in first_actions.items() if action == "add")
 
 
 def list_added_machines(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
@@ -63,11 +63,11 @@ def list_added_machines(operations: Sequence[Operation], where: Places) -> tuple
             "",
             operation.at,
             _ACTIONS[str(getattr(operation, "kind", ""))],
-            candidates(operation.target, operation.unit, where),
+            list_candidates(operation.target, operation.unit, where),
         )
         for operation in operations
     ]
-    return absent_at_start(sorted(found, key=lambda order: order.at_ns))
+    return list_absent_at_start(sorted(found, key=lambda order: order.at_ns))
 
 
 def check_operation(
@@ -77,9 +77,9 @@ def check_operation(
     problems = check_target(cast(Any, operation), cluster, roles)
     if problems:
         return problems
-    where = places(cluster, roles)
-    names = candidates(operation.target, operation.unit, where)
-    clients = [name for name in names if rack_of(name) == CLIENT_RACK]
+    where = build_places(cluster, roles)
+    names = list_candidates(operation.target, operation.unit, where)
+    clients = [name for name in names if parse_rack(name) == CLIENT_RACK]
     if clients:
         return [
             f"target matches {clients[0]}, a machine of clients, which holds no chunks: add rack or role to the target"
@@ -111,8 +111,8 @@ def find_excess_removal(
     drawn: set[str] = set()
     draws = 0
     for position, operation in sorted(enumerate(operations), key=lambda entry: entry[1].at):
-        names = candidates(operation.target, operation.unit, where)
-        count = len(names) if operation.target.mode == "all" else amount(operation.target, len(names))
+        names = list_candidates(operation.target, operation.unit, where)
+        count = len(names) if operation.target.mode == "all" else count_selected(operation.target, len(names))
         hit, is_certain = sorted(set(names).intersection(hosts) - gone), count >= len(names)
         if isinstance(operation, MachineAdd) and is_certain:
             gone.difference_update(names)
@@ -133,7 +133,7 @@ def find_excess_removal(
             return
 
 
-def racks_left(
+def count_left_after_drains(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Count the machines and racks that still accept replicas once all drains have started."""
@@ -142,7 +142,7 @@ def racks_left(
     )
 
 
-def machines_at_first(
+def count_before_additions(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that exist before any machine is added."""
@@ -155,10 +155,10 @@ def _count_without(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that none of these operations selects."""
-    where = places(cluster, roles)
+    where = build_places(cluster, roles)
     gone: dict[str, None] = {}
     for operation in operations:
         if operation.target.mode == "all":
-            gone.update(dict.fromkeys(candidates(operation.target, operation.unit, where)))
+            gone.update(dict.fromkeys(list_candidates(operation.target, operation.unit, where)))
     left = [name for name in where.servers if name not in gone]
-    return len(left), len(dict.fromkeys(rack_of(name) for name in left))
+    return len(left), len(dict.fromkeys(parse_rack(name) for name in left))

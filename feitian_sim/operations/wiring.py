@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol, cast
 
-from feitian_sim.faults.cluster_names import Places, places
+from feitian_sim.faults.cluster_names import Places, build_places
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.operations.config import Operation
 from feitian_sim.operations.facts import OperationRequested
-from feitian_sim.operations.rules import PlannedOperation, absent_at_start, plan_operations
+from feitian_sim.operations.rules import PlannedOperation, list_absent_at_start, plan_operations
 from feitian_sim.pangu.master.membership import Action
 
 
@@ -39,7 +39,7 @@ def select_machines(sim: Simulation, where: Places, operations: Sequence[Operati
         for position, operation in enumerate(operations)
     }
     found = plan_operations(operations, where, streams)
-    absent = tuple(dict.fromkeys((*absent_at_start(found), *spares)))
+    absent = tuple(dict.fromkeys((*list_absent_at_start(found), *spares)))
     return Installed(tuple(found), absent)
 
 
@@ -51,7 +51,7 @@ def prepare(
     spares: Sequence[str] = (),
 ) -> Installed:
     """Select each operation's machines and switch off those that are added later. Call before any placement."""
-    planned = select_machines(sim, places(datacenter.config, roles), operations, spares)
+    planned = select_machines(sim, build_places(datacenter.config, roles), operations, spares)
     for name in planned.absent:
         datacenter.machine(name).switch_off("not added yet")
     return planned
@@ -60,10 +60,10 @@ def prepare(
 def schedule(sim: Simulation, datacenter: DataCenter, operator: Operator, installed: Installed) -> None:
     """Schedule each command for its time."""
     for order in installed.orders:
-        sim.call_at(order.at_ns, _command_callback(sim, datacenter, operator, order))
+        sim.call_at(order.at_ns, _build_command_callback(sim, datacenter, operator, order))
 
 
-def _command_callback(
+def _build_command_callback(
     sim: Simulation, datacenter: DataCenter, operator: Operator, order: PlannedOperation
 ) -> Callable[[], None]:
     def issue() -> None:

@@ -20,14 +20,14 @@ _SPARE_ROWS = 1024
 _COUNTED_ROWS = 1 << 15
 
 
-def constant(value: int, rows: int, kind: npt.DTypeLike) -> Column:
+def create_constant(value: int, rows: int, kind: npt.DTypeLike) -> Column:
     """A column with the same value in every row; read-only."""
     # Several times faster than np.broadcast_to; the bytes make it read-only.
     return np.ndarray((rows,), kind, np.array(value, dtype=kind).tobytes(), strides=(0,))
 
 
 @lru_cache(256)
-def narrowest(minimum: int, maximum: int) -> np.dtype[Any]:
+def choose_narrowest_dtype(minimum: int, maximum: int) -> np.dtype[Any]:
     """The narrowest signed type for integers from ``minimum`` to ``maximum``."""
     return np.promote_types(np.min_scalar_type(min(minimum, -1)), np.min_scalar_type(-1 - maximum))
 
@@ -37,8 +37,8 @@ def compact(values: Column) -> Column:
     if not len(values):
         return values.astype(np.int8)
     minimum, maximum = (values.item(0),) * 2 if values.strides == (0,) else (int(values.min()), int(values.max()))
-    kind = narrowest(minimum, maximum)
-    return constant(minimum, len(values), kind) if minimum == maximum else values.astype(kind)
+    kind = choose_narrowest_dtype(minimum, maximum)
+    return create_constant(minimum, len(values), kind) if minimum == maximum else values.astype(kind)
 
 
 def pick_rows(column: Column, rows: Column) -> Column:

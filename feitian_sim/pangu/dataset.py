@@ -13,13 +13,18 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.kernel.units import format_rounded_size
-from feitian_sim.pangu.columns import Column, compact, count_values, narrowest
+from feitian_sim.pangu.columns import Column, choose_narrowest_dtype, compact, count_values
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.computed import place_by_hash
-from feitian_sim.pangu.placement.disks import disks_by_rank
-from feitian_sim.pangu.placement.initial_fill import deal_to_groups, disk_targets, match_fill, weigh_groups_by_fill
-from feitian_sim.pangu.placement.leveling import level
+from feitian_sim.pangu.placement.disks import assign_disks_by_rank
+from feitian_sim.pangu.placement.initial_fill import (
+    compute_disk_targets,
+    deal_to_groups,
+    match_fill,
+    weigh_groups_by_fill,
+)
+from feitian_sim.pangu.placement.leveling import level_disks
 from feitian_sim.pangu.placement.policy import (
     DISKS_FULL,
     PlacementImpossible,
@@ -71,7 +76,7 @@ def cut(sizes: Ints, chunk_size_bytes: int, stripe_chunks: int = 1) -> Dataset:
     """
     counts = -(-sizes // (chunk_size_bytes * stripe_chunks)) * stripe_chunks
     ends, rest_bytes = np.cumsum(counts), sizes - (counts - stripe_chunks) * chunk_size_bytes
-    lengths = np.full(int(ends[-1]), chunk_size_bytes, dtype=narrowest(0, chunk_size_bytes))
+    lengths = np.full(int(ends[-1]), chunk_size_bytes, dtype=choose_narrowest_dtype(0, chunk_size_bytes))
     for back in range(stripe_chunks):
         lengths[ends - 1 - back] = (rest_bytes + back) // stripe_chunks
     return Dataset(sizes, compact(counts), compact(lengths))
@@ -94,7 +99,7 @@ def estimate_data_bytes(config: PanguConfig, raw_bytes: float) -> int:
     """
     assert config.dataset is not None
     scheme = config.scheme
-    sample = config.dataset.file_size.samples(Simulation(0).stream("pangu.dataset"), _SAMPLE_FILES)
+    sample = config.dataset.file_size.draw_samples(Simulation(0).stream("pangu.dataset"), _SAMPLE_FILES)
     sizes = np.clip(sample, 1, max(1, int(raw_bytes * scheme.data_share_ratio)))
     # All full stripes of a file but one are only counted, as large files have too many chunks to list.
     stripe_bytes = config.chunk_size * scheme.data_count
@@ -111,9 +116,9 @@ def lay_out_dataset(
 ) -> tuple[Dataset, Servers | None]:
     """Generate and place the dataset; return it with its servers, int32[rows, width], or None if it is empty.
 
-    Each row lists the servers of one chunk's replicas or, with erasure coding, of one stripe (:func:`piece_lengths`).
-    Raises :class:`ScenarioError` if the dataset cannot be placed. ``service_files``: sizes in bytes of the preloaded
-    files of services, which follow those of ``pangu.dataset``.
+    Each row lists the servers of one chunk's replicas or, with erasure coding, of one stripe
+    (:func:`compute_piece_lengths`). Raises :class:`ScenarioError` if the dataset cannot be placed. ``service_files``:
+    sizes in bytes of the preloaded files of services, which follow those of ``pangu.dataset``.
     """
     scheme = config.scheme
     prepare(sim, view, policy, scheme)
@@ -226,7 +231,7 @@ def choose_disks(
     if listed.initial_bytes is None:
         return policy.group_disks(view, rows, first)
     disks, weights = assign_piece_disks(view, rows, None, shares_servers=True), sizes.astype(np.float64)
-    level(disks, weights, disk_targets(view, disks, weights), view.alive[listed.server], listed.server)
+    level_disks(disks, weights, compute_disk_targets(view, disks, weights), view.alive[listed.server], listed.server)
     return listed.index[disks]
 
 
@@ -254,7 +259,9 @@ def assign_piece_disks(view: ClusterView, rows: Servers, given: Servers | None, 
         for server, pieces in enumerate(list_chunks_by_server(rows.reshape(-1, 1), view.count)):
             capacities = listed.capacity_bytes[first[server] : first[server + 1]].tolist()
             stripes = pieces // rows.shape[1] if shares_servers else None
-            disks.reshape(-1)[pieces] = first[server] + disks_by_rank(server, np.arange(len(pieces)), capacities, stripes)
+            disks.reshape(-1)[pieces] = first[server] + assign_disks_by_rank(
+                server, np.arange(len(pieces)), capacities, stripes
+            )
     return disks if given is None else np.where(given < 0, disks, first.astype(np.int32)[rows] + given)
 
 
@@ -314,7 +321,7 @@ def flatten_by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers
     return np.concatenate([data.ravel()[:chunks], parities.ravel()])[:, None]
 
 
-def piece_lengths(lengths: Column, code: Redundancy) -> Column:
+def compute_piece_lengths(lengths: Column, code: Redundancy) -> Column:
     """Return the size in bytes of each stripe fragment, [stripes, width]; 0 pads the last stripe."""
     data = np.pad(lengths, (0, -len(lengths) % code.data_count)).reshape(-1, code.data_count)
     return np.hstack([data, np.repeat(data.max(axis=1, keepdims=True), code.width - code.data_count, axis=1)])
@@ -326,7 +333,7 @@ def _draw_file_sizes(stream: Stream, config: DatasetConfig) -> Ints:
     while missing > 0:
         count = int(missing / max(config.file_size.compute_mean(), 1.0) * 1.05) + 16
         # No file is larger than the dataset; the sum of huge draws would overflow.
-        more = np.clip(config.file_size.samples(stream, count), 1, config.bytes)
+        more = np.clip(config.file_size.draw_samples(stream, count), 1, config.bytes)
         drawn = np.concatenate([drawn, more])
         missing = config.bytes - int(drawn.sum())
     files = int(np.searchsorted(np.cumsum(drawn), config.bytes)) + 1

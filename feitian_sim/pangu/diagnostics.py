@@ -28,20 +28,20 @@ def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     yield from diagnose_loss(run, "pangu.acknowledged_lost_count", "Pangu", "acknowledged file")
     for server, reason in find_blocked_drains(tables).items():
         yield create_degraded("drain-blocked", f"at the end, the drain of {server} is blocked: {reason}", subject=server)
-    if run.config(PanguConfig).repair.rack_needs_operator and _has_marked_out_a_rack(run):
+    if run.get_config(PanguConfig).repair.rack_needs_operator and _has_marked_out_a_rack(run):
         yield create_warning(
             "operator-assumed",
             "a whole rack was down, and the results assume an operator who marks it out after pangu.repair.delay. The "
             "real system does not repair a rack by itself: if yours does, set pangu.repair.rack_needs_operator: false",
         )
-    if not len(tables.column("pangu.operation_bin", "count")):
+    if not len(tables.read_column("pangu.operation_bin", "count")):
         yield from warn_of_rising_hits("pangu.page_cache_use", "the chunk servers' page caches", tables)
     yield from diagnose_limitations(run, LIMITATIONS)
 
 
 def _has_marked_out_a_rack(run: MeasuredRun) -> bool:
     """Return whether all servers of a rack were dead when the repair of one of them was due."""
-    pangu = run.config(PanguConfig)
+    pangu = run.get_config(PanguConfig)
     tables = run.tables
     outages = _list_outages(tables)
     joined_s = {server: time_s for time_s, server in _list_events(tables, "pangu.joined")}
@@ -49,7 +49,7 @@ def _has_marked_out_a_rack(run: MeasuredRun) -> bool:
     min_servers = 1 if pangu.spread is not None and pangu.spread.rack is not None else 2
     inventory = run.scenario.cluster.inventory
     machines = inventory.list_servers()
-    for kinds in inventory.by_rack():
+    for kinds in inventory.list_kinds_by_rack():
         servers = [name for name, kind in islice(machines, len(kinds)) if kind.machine.disk_count]
         for dead_s, returned_s in (outage for server in servers for outage in outages[server]):
             due_s = dead_s + pangu.repair.delay / SECOND
@@ -61,7 +61,9 @@ def _has_marked_out_a_rack(run: MeasuredRun) -> bool:
 
 
 def _list_events(tables: Tables, kind: str) -> list[tuple[float, str]]:
-    return list(zip(tables.column(kind, "time_s").tolist(), tables.column(kind, "server").tolist(), strict=True))
+    return list(
+        zip(tables.read_column(kind, "time_s").tolist(), tables.read_column(kind, "server").tolist(), strict=True)
+    )
 
 
 def _list_outages(tables: Tables) -> defaultdict[str, list[tuple[float, float]]]:
@@ -78,14 +80,14 @@ def _list_outages(tables: Tables) -> defaultdict[str, list[tuple[float, float]]]
 
 def _diagnose_chunks(run: MeasuredRun) -> Iterator[Diagnostic]:
     tables = run.tables
-    total = pluralize(int(tables.last("pangu.survival", "chunks") or 0), "chunk")
-    lost = int(tables.last("pangu.survival", "lost") or 0)
+    total = pluralize(int(tables.find_last("pangu.survival", "chunks") or 0), "chunk")
+    lost = int(tables.find_last("pangu.survival", "lost") or 0)
     if lost:
         yield create_degraded(
             "data-lost", f"data was lost for good: {lost:,} of {total}", subject="pangu.chunks_lost", weight=LOSS_WEIGHT
         )
     yield from _diagnose_unreadable(tables, lost)
-    unrepaired = int(tables.last("pangu.survival", "under_replicated") or 0) - lost
+    unrepaired = int(tables.find_last("pangu.survival", "under_replicated") or 0) - lost
     if unrepaired > 0:
         message = f"the run ended with {pluralize(unrepaired, 'chunk')} below full redundancy"
         if blocked := tables.lookup("pangu.backfill_blocked", "reason", "groups"):
@@ -99,7 +101,7 @@ def _diagnose_chunks(run: MeasuredRun) -> Iterator[Diagnostic]:
 def _describe_full_disk(run: MeasuredRun) -> str:
     """Return the start of a message if repair has stopped at the limit for copies: a disk, its fill and the key."""
     tables = run.tables
-    config = run.config(PanguConfig)
+    config = run.get_config(PanguConfig)
     fills = tables.lookup("pangu.backfill_blocked", "full_disk", "used")
     if not fills and tables.count("pangu.repair_limited", limit="disk_space"):
         fills = tables.lookup("pangu.fullest_disk", "disk", "used")
@@ -112,14 +114,14 @@ def _describe_full_disk(run: MeasuredRun) -> str:
 
 def _diagnose_unreadable(tables: Tables, lost: int) -> Iterator[Diagnostic]:
     """Yield the data that cannot be read at the end, and that could not for a time, beyond the ``lost`` chunks."""
-    chunks = tables.column("pangu.unserved", "chunks")
+    chunks = tables.read_column("pangu.unserved", "chunks")
     if not len(chunks):
         return
     at_end = int(chunks[-1])
     if at_end > lost:
         message = f"at the end, {pluralize(at_end - lost, 'chunk')} of data cannot be read. That data is still on disk"
         yield create_degraded("data-unreadable", message, weight=UNREADABLE_WEIGHT)
-    lasted_s = np.diff(tables.column("pangu.unserved", "since_s"), append=tables.duration_s)
+    lasted_s = np.diff(tables.read_column("pangu.unserved", "since_s"), append=tables.duration_s)
     # What stays unreadable from some time on is reported above, or as lost.
     temporary = (chunks - np.minimum.accumulate(chunks[::-1])[::-1]) * (lasted_s > 0)
     if temporary.any():

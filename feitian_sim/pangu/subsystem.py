@@ -31,13 +31,13 @@ from feitian_sim.runtime.subsystem import (
     LoadKind,
     Number,
     Subsystem,
+    create_quorum_choice,
     every_server,
     log_window,
     one_per_rack,
-    quorum_choice,
     resolve_reference,
 )
-from feitian_sim.runtime.summary import SummaryRow, if_positive, loss
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_loss
 from feitian_sim.workloads.metrics import TRACE_METRICS
 
 if TYPE_CHECKING:
@@ -62,19 +62,19 @@ PANGU = Subsystem(
     title="Pangu (storage)",
     summary=(
         SummaryRow("pangu.leaderless_s.max", "Longest time without a master"),
-        loss("pangu.chunks_lost", "Chunks lost"),
-        if_positive("pangu.time_at_risk_s", "Time degraded", note="A degraded chunk lacks a replica or a shard."),
-        if_positive("pangu.read_bytes_per_s", "Read throughput"),
-        if_positive("pangu.write_bytes_per_s", "Write throughput"),
+        show_loss("pangu.chunks_lost", "Chunks lost"),
+        show_if_positive("pangu.time_at_risk_s", "Time degraded", note="A degraded chunk lacks a replica or a shard."),
+        show_if_positive("pangu.read_bytes_per_s", "Read throughput"),
+        show_if_positive("pangu.write_bytes_per_s", "Write throughput"),
         SummaryRow("pangu.drain_s.max", "Longest drain time"),
-        if_positive("pangu.balancing_s", "Rebalancing time"),
+        show_if_positive("pangu.balancing_s", "Rebalancing time"),
         SummaryRow("pangu.burst_loss_ratio", "Probability of data loss in a burst of failures"),
         SummaryRow("pangu.burst_incident_chunks", "Chunks lost in a burst that loses data"),
         SummaryRow("pangu.two_rack_loss_ratio", "Probability of data loss if two racks fail"),
         SummaryRow("pangu.growth_moved_ratio", "Data to move when the cluster grows"),
     ),
     build=_build,
-    invariants="feitian_sim.pangu.invariants:invariants",
+    invariants="feitian_sim.pangu.invariants:create_invariants",
     needs=("nuwa",),
     roles={"pangu.master": one_per_rack("masters", place=0, has_first_leader=True), "pangu.chunkserver": every_server},
     quorums=("pangu.master",),
@@ -93,14 +93,14 @@ PANGU = Subsystem(
         Choice("pangu.heartbeat.detector", "failure detector", DETECTORS, DetectionPolicy, ("start", "timeout_ns")),
         Choice("pangu.redundancy", "code", {}, ErasureCode, ("reads", "repair_reads", "losing_sets")),
         Choice("pangu.coding.repair_plan", "repair plan", REPAIR_PLANS, RepairPlan, ("route", "rank_servers")),
-        quorum_choice("pangu"),
+        create_quorum_choice("pangu"),
     ),
     features=lambda config, _: ("pangu.code",) if config.code is not None else (),
     error_codes=(
         *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
         *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
     ),
-    error_codes_in="feitian_sim.pangu.messages.error_codes:error_codes_in",
+    error_codes_in="feitian_sim.pangu.messages.error_codes:list_error_codes",
     parameters=("repair", "drain", "scrub", "request"),
     numbers=(
         Number(

@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine, TrafficClass
 from feitian_sim.kernel import Owner, ScenarioError, SimulatedError, Simulation
-from feitian_sim.kernel.settings.types import policy_from
+from feitian_sim.kernel.settings.types import build_policy
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu import dataset as datasets
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
@@ -22,13 +22,13 @@ from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, CHUNK_SERVER
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.progress import ProgressMeter
-from feitian_sim.pangu.columns import Column, constant, count_values, pick_rows
+from feitian_sim.pangu.columns import Column, count_values, create_constant, pick_rows
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import Extent, dataset_extents
+from feitian_sim.pangu.content.extents import Extent, create_dataset_extents
 from feitian_sim.pangu.facts.core import MOVE, REPAIR, REPAIR_READ
 from feitian_sim.pangu.facts.trace import DrainStatus
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.namespace import dataset_path
+from feitian_sim.pangu.master.namespace import format_dataset_path
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.server import ELECTION, MASTER_PORT, MASTER_ROLE, SERVICE, MasterContext, MasterServer
 from feitian_sim.pangu.master.stripe_table import StripeTable
@@ -46,12 +46,12 @@ from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
 from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum
 from feitian_sim.pangu.observer.usage_monitor import UsageMonitor
 from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
-from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Servers
-from feitian_sim.pangu.placement.spread import home_policies, with_spread
+from feitian_sim.pangu.placement.spread import build_home_policies, with_spread
 from feitian_sim.pangu.reads.replica_selection import SELECTORS, PrimaryFirst, create_sender
-from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.rebalance import Rebalancer, create_rebalancer
 from feitian_sim.pangu.rebalance.remapping import Remapping
 from feitian_sim.pangu.recovery.repair_plan import DirectRepair, RepairPlan
 from feitian_sim.pangu.redundancy import Replication
@@ -88,17 +88,17 @@ class PanguCell:
                 self._kuafu.extra_cpu_ns[request] = config.block_file.write_cpu
         self._identities = context.identities
         self._config = config
-        self._rebalancer: Rebalancer = context.policy("pangu.rebalance", lambda: rebalancer_from(config.rebalance))
-        chosen: PlacementPolicy = context.policy("pangu.placement", lambda: placement_from(config.placement))
+        self._rebalancer: Rebalancer = context.policy("pangu.rebalance", lambda: create_rebalancer(config.rebalance))
+        chosen: PlacementPolicy = context.policy("pangu.placement", lambda: create_placement_policy(config.placement))
         self._new_selector = partial(
             context.policy,
             "pangu.client.replica_selection",
-            partial(policy_from, config.client.replica_selection, SELECTORS, "replica selection"),
+            partial(build_policy, config.client.replica_selection, SELECTORS, "replica selection"),
         )
         self._new_detector = partial(
             context.policy,
             "pangu.heartbeat.detector",
-            partial(policy_from, config.heartbeat.detector, DETECTORS, "failure detector"),
+            partial(build_policy, config.heartbeat.detector, DETECTORS, "failure detector"),
         )
         self._repair_plan: RepairPlan = context.policy("pangu.coding.repair_plan", DirectRepair)
         servers = ClusterView.of(datacenter.machines)
@@ -107,7 +107,8 @@ class PanguCell:
         self._policy = self._rebalancer.placement(regional)
         #: The policy for zonal files in each zone that can hold them.
         self.homes = {
-            zone: self._rebalancer.placement(policy) for zone, policy in home_policies(regional, config, servers).items()
+            zone: self._rebalancer.placement(policy)
+            for zone, policy in build_home_policies(regional, config, servers).items()
         }
         # A policy is prepared for groups of one width.
         self._stripe_policy = self._policy
@@ -130,7 +131,7 @@ class PanguCell:
             machine.index: LocalReplicas(machine, config.allocation_unit, config.full_at)
             for machine in datacenter.machines
         }
-        self.acknowledged = AcknowledgedWrites(self._dataset_extents)
+        self.acknowledged = AcknowledgedWrites(self._find_dataset_extents)
         self._election = context.election(SERVICE, ELECTION, config.election.session)
         quorums = context.quorums[MASTER_ROLE]
         self.masters = Masters(self._create_master_servers(context.machines(MASTER_ROLE), quorums), quorums)
@@ -149,7 +150,7 @@ class PanguCell:
             self.local_replicas,
             self.daemons[len(self.masters.servers) :],
             self.master_machines(),
-            lambda: self.truth.state(),
+            lambda: self.truth.read_state(),
             config.replicas,
             Minimum(config.min_replicas, config.active_pieces) if config.active_pieces else ANY_READABLE,
         )
@@ -194,7 +195,7 @@ class PanguCell:
         if core is not None:
             view, roster = core.context.view, core.context.state.roster
             alive = " ".join([machine.name for machine in machines if view.alive[machine.index]])
-            retired = " ".join([machine.name for machine in machines if roster.mode(machine.index) == "retired"])
+            retired = " ".join([machine.name for machine in machines if roster.get_mode(machine.index) == "retired"])
         self._sim.emit(WorkersStatus(CHUNK_SERVER_ROLE, MASTER_ROLE, alive, beat.every, beat.timeout, retired))
         self._sim.emit(DrainStatus(config.code.width if config.code else config.replicas, config.drain.linger))
 
@@ -204,7 +205,7 @@ class PanguCell:
         if (core := self.masters.core) is not None:
             view, roster = core.context.view, core.context.state.roster
             for machine in self._datacenter.machines:
-                if view.alive[machine.index] and roster.mode(machine.index) == "in-service":
+                if view.alive[machine.index] and roster.get_mode(machine.index) == "in-service":
                     server, is_open = f"{CHUNK_SERVER_ROLE} on {machine.name}", bool(view.accepting[machine.index])
                     yield Condition(server, "takes no new replicas", is_open, (machine.name,), code="server-excluded")
 
@@ -251,7 +252,7 @@ class PanguCell:
                 replicas=replicas,
                 identities=self._identities,
                 masters=self.masters,
-                directory=self._election.directory_on,
+                directory=self._election.create_directory,
                 heartbeats=self.heartbeats,
                 address_of=self.address_of,
                 on_exit=self._active_master.close_connection,
@@ -336,7 +337,11 @@ class PanguCell:
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
                 disks = None if given_disks is None else given_disks[chunks][placed[chunks] == server].astype(np.int64)
-                lengths = pick_rows(chunk_lengths, chunks) if has_short[server] else constant(full, len(chunks), np.int64)
+                lengths = (
+                    pick_rows(chunk_lengths, chunks)
+                    if has_short[server]
+                    else create_constant(full, len(chunks), np.int64)
+                )
                 replicas.fill(chunks, lengths, disks, None if stripes is None else stripes[chunks])
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
@@ -348,7 +353,7 @@ class PanguCell:
             return
         layout = Layout(view, placed, self._dataset.lengths, self._config.code, self._config.allocation_unit)
         found = survey(self._sim, layout, self._stripe_policy, self._datacenter.config, self._config, requested)
-        for surveyed in found.facts():
+        for surveyed in found.list_facts():
             self._sim.facts.emit(surveyed)
 
     def _build_initial_state(self) -> MasterState:
@@ -362,7 +367,7 @@ class PanguCell:
         return state
 
     def _create_master(self, config: PanguConfig, state: MasterState, incarnation: int, now_ns: int) -> Master:
-        state.before_change = self.risk.before_change
+        state.before_change = self.risk.evaluate_before_change
         stream = self._sim.stream
         streams = (stream("pangu.placement"), stream("pangu.placement", "", "repair"), stream("pangu.rebalance"))
         view = self._build_view()
@@ -393,10 +398,10 @@ class PanguCell:
         view.copy_limit = self._config.full_at.copies
         return view
 
-    def _dataset_extents(self, chunk: int) -> tuple[Extent, ...] | None:
+    def _find_dataset_extents(self, chunk: int) -> tuple[Extent, ...] | None:
         if chunk >= self._dataset.chunk_count:
             return None
-        return dataset_extents(chunk, int(self._dataset.lengths[chunk]))
+        return create_dataset_extents(chunk, int(self._dataset.lengths[chunk]))
 
     # For other subsystems and loads
 
@@ -405,11 +410,13 @@ class PanguCell:
         """The operator process on the first client machine; started on first use, since most runs need none."""
         machine = self._datacenter.client_machines[0]
         owner = self._sim.owner("pangu.operator")
-        return self.operator_at(self._kuafu.endpoint(owner, machine, OPERATOR_PORT, self._identities.operator()))
+        return self.operator_at(
+            self._kuafu.open_endpoint(owner, machine, OPERATOR_PORT, self._identities.issue_for_operator())
+        )
 
     def operator_at(self, endpoint: Endpoint) -> Operator:
         """Return an operator that uses an existing ``endpoint``, whose credential must permit operator commands."""
-        finder = LeaderFinder(endpoint, self._election.directory_on(endpoint.machine))
+        finder = LeaderFinder(endpoint, self._election.create_directory(endpoint.machine))
         return Operator(self._sim, endpoint, finder, self._datacenter.machines, self._config)
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> PanguClient:
@@ -426,7 +433,7 @@ class PanguCell:
     def _create_client(
         self, owner: Owner, machine: Machine, port: int, name: str, load: str, traffic_class: TrafficClass
     ) -> PanguClient:
-        endpoint = self._kuafu.endpoint(owner, machine, port, self._identities.user(name))
+        endpoint = self._kuafu.open_endpoint(owner, machine, port, self._identities.issue_for_user(name))
         selector = PrimaryFirst() if self._config.client.via_primary else self._new_selector()
         return PanguClient(
             self._sim,
@@ -436,7 +443,7 @@ class PanguCell:
             name=name,
             load=load,
             traffic_class=traffic_class,
-            finder=LeaderFinder(endpoint, self._election.directory_on(machine)),
+            finder=LeaderFinder(endpoint, self._election.create_directory(machine)),
             address_of=self.address_of,
             acknowledged=self.acknowledged,
             meter=self._progress_meter,
@@ -459,11 +466,11 @@ class PanguCell:
 
     def service_file(self, number: int) -> str:
         """The path of a file that is preloaded for a service."""
-        return dataset_path(self.dataset_paths() + number)
+        return format_dataset_path(self.dataset_paths() + number)
 
     def dataset_path(self, number: int) -> str:
         """The path of one file of the dataset."""
-        return dataset_path(number)
+        return format_dataset_path(number)
 
     def dataset_size_bytes(self, number: int) -> int:
         """The size of one file of the dataset."""
@@ -504,7 +511,7 @@ class ActiveMaster:
         """Report a change with the server's next heartbeat: repairs and moves may be waiting for the space."""
         if not self._is_report_scheduled and self._elided[server] and not self._sim.is_suppressed:
             self._is_report_scheduled = True
-            beat_ns = self._times.after(self._machines[server].name, self._sim.now)
+            beat_ns = self._times.compute_next_beat_ns(self._machines[server].name, self._sim.now)
             self._sim.call_at(max(beat_ns, self._due_ns), self._report)
 
     def _report(self) -> None:

@@ -67,7 +67,7 @@ class Acceptor:
         """
         if slot <= self.log.chosen:
             return False
-        present = self.log.entry(slot)
+        present = self.log.get_entry(slot)
         if present is None or present.ballot != ballot:
             return True
         assert present.value == value, f"two values in slot {slot} under {ballot}"

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import Field, TypeAdapter, ValidationError, model_validator
 
-from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import IfDefault, OneOf, Threshold, Times
 from feitian_sim.kernel.settings.marks import Acts
 
@@ -18,25 +18,25 @@ class PaxosConfig(StrictModel):
     """Timing and limits of one replicated log."""
 
     heartbeat: Annotated[Duration, Times(0.5)] = Field(
-        default=written("30ms"),
+        default=mark_as_text("30ms"),
         gt=0,
         description="Between heartbeats of an idle leader, in time units; default a quarter of election_timeout, 30ms. "
         "Source: the loss of two in a row must depose no leader.",
     )
     election_timeout: Annotated[Duration, Acts.DELAY] = Field(
-        default=written("120ms"),
+        default=mark_as_text("120ms"),
         gt=0,
         description="Shortest silence after which a member starts an election, in time units; default 120ms. Source: "
         "ZooKeeper, ATC 2010, sec. 5: less than 200 ms to elect a new leader; Ongaro and Ousterhout, ATC 2014, sec. 9.3.",
     )
     election_spread: Annotated[Duration, Times(0.25, 0.5, 2)] = Field(
-        default=written("60ms"),
+        default=mark_as_text("60ms"),
         description="By how much that silence differs between members at most, redrawn for each election, in time "
         "units; default half of election_timeout, 60ms. Source: ATC 2014, sec. 9.3: 50 ms of randomness make split "
         "votes rare; etcd uses the whole timeout.",
     )
     election_delay: Annotated[Duration, IfDefault("5ms", "20ms"), Acts.DELAY] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Fixed wait before an election, after the leader has timed out, exited or resigned, in time units; "
         "default 0s. Source: Raft has none; ZooKeeper waits 200 ms for better votes (finalizeWait).",
     )
@@ -59,18 +59,18 @@ class PaxosConfig(StrictModel):
         "leader. Source: Ongaro's thesis, 2014, sec. 10.2.1.",
     )
     lease: Annotated[Duration, Times(0.5, 0.75)] = Field(
-        default=written("120ms"),
+        default=mark_as_text("120ms"),
         gt=0,
         description="How long after a message from its leader a member supports no other, in time units, by its own "
         "clock; default election_timeout, 120ms. Source: the longest lease that delays no election.",
     )
     clock_error: Duration = Field(
-        default=written("5ms"),
+        default=mark_as_text("5ms"),
         description="By how much two clocks may differ over a lease, in time units; the leader's own lease is shorter by "
         "it; default 5ms. Source: NTP inside a data centre keeps within a few milliseconds (Mills, RFC 5905).",
     )
     retry: Annotated[Duration, Times(0.5)] = Field(
-        default=written("300ms"),
+        default=mark_as_text("300ms"),
         gt=0,
         description="Unanswered messages are resent after this, with exponential backoff (doubling), in time units; "
         "default 300ms. Source: above what a window of batches takes to twelve members over a NIC of 1 Gbit/s; the "
@@ -83,7 +83,7 @@ class PaxosConfig(StrictModel):
         "ZooKeeper's measurement (ATC 2010, sec. 5.1) over a few rounds.",
     )
     batch_bytes: Annotated[Size, Threshold("256B", "16KiB"), Acts.CAPACITY] = Field(
-        default=written("1MiB"),
+        default=mark_as_text("1MiB"),
         gt=0,
         description="Maximum bytes in one round, a single larger command aside, in size units; default 1MiB. Source: "
         "etcd's default of the same (max-size-per-msg).",
@@ -95,12 +95,12 @@ class PaxosConfig(StrictModel):
         "meanwhile overlap with two or three; Santos and Schiper, ICDCN 2012.",
     )
     announce_after: Annotated[Duration, OneOf("5ms", "30ms")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How soon members learn that a command is chosen, if no later round informs them, in time units; "
         "default 0s. Source: ZooKeeper's COMMIT message (Junqueira et al., DSN 2011) is sent at once.",
     )
     catch_up_bytes: Annotated[Size, Threshold("1KiB", "16KiB")] = Field(
-        default=written("4MiB"),
+        default=mark_as_text("4MiB"),
         gt=0,
         description="Maximum bytes of log or snapshot in one message to a member that lags, in size units; default 4MiB.",
     )

@@ -59,7 +59,7 @@ class ReplicaContext:
         #: The members as a bit set.
         self.member_bits = sum(1 << member for member in members)
         #: By bit set of voters: whether they include a quorum of the present members.
-        self.phase1, self.phase2 = self.quorums.phases(members)
+        self.phase1, self.phase2 = self.quorums.get_phases(members)
 
     @property
     def is_member(self) -> bool:

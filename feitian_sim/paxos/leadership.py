@@ -289,7 +289,7 @@ class Leadership:
 
     def has_lost_quorum(self, now_ns: int) -> bool:
         """Return whether a quorum has been silent for so long that another member may have become the leader."""
-        last_seen_ns = max(self._since_ns, self.lease.quorum_sent_ns(self._context.members, now_ns))
+        last_seen_ns = max(self._since_ns, self.lease.find_quorum_sent_ns(self._context.members, now_ns))
         config = self._context.config
         return now_ns - last_seen_ns > config.election_timeout + config.election_spread
 

@@ -61,7 +61,7 @@ class Learner:
     def _apply(self, slot: int, ticket: Any) -> None:
         """Pass the value of a chosen slot to the state machine."""
         context = self._context
-        entry = context.acceptor.log.entry(slot)
+        entry = context.acceptor.log.get_entry(slot)
         assert entry is not None, f"slot {slot} is applied and not there"
         assert not self.installing, f"slot {slot} is applied while a snapshot is put in place"
         value = entry.value

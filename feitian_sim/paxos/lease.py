@@ -35,9 +35,9 @@ class LeaderLease:
         if sent_ns > self._sent_ns.get(member, _NEVER):
             self._sent_ns[member] = sent_ns
 
-    def quorum_sent_ns(self, members: tuple[int, ...], now_ns: int) -> int:
+    def find_quorum_sent_ns(self, members: tuple[int, ...], now_ns: int) -> int:
         """Return the latest time T such that a phase 2 quorum has answered messages sent at T or later."""
-        is_quorum, sent_ns = self._quorums.phases(members)[1], self._sent_ns
+        is_quorum, sent_ns = self._quorums.get_phases(members)[1], self._sent_ns
         voters = 1 << self._me
         if is_quorum[voters]:
             return now_ns
@@ -47,13 +47,13 @@ class LeaderLease:
                 return sent_ns[member]
         return _NEVER
 
-    def holders(self, now_ns: int) -> set[int]:
+    def list_bound_members(self, now_ns: int) -> set[int]:
         """Return the members that are bound to this leader now, including the leader."""
         return {self._me, *(member for member, sent_ns in self._sent_ns.items() if now_ns < sent_ns + self._length_ns)}
 
-    def until_ns(self, members: tuple[int, ...], now_ns: int) -> int:
+    def compute_expiry_ns(self, members: tuple[int, ...], now_ns: int) -> int:
         """End of the lease; in the past if there is none."""
-        return self.quorum_sent_ns(members, now_ns) + self._length_ns
+        return self.find_quorum_sent_ns(members, now_ns) + self._length_ns
 
     def give_up(self) -> None:
         """End the lease now."""

@@ -36,7 +36,7 @@ class Reads:
 
     def add(self, ticket: Any, now_ns: int, *, established: bool) -> bool:
         """Answer a read now if the lease allows, else queue it. Return whether it needs a new heartbeat round."""
-        if established and now_ns < self._lease.until_ns(self._context.members, now_ns):
+        if established and now_ns < self._lease.compute_expiry_ns(self._context.members, now_ns):
             self._context.out.append(Ready(ticket))
             return False
         self._waiting.append((now_ns, ticket))
@@ -47,7 +47,7 @@ class Reads:
         waiting = self._waiting
         if not waiting:
             return False
-        last_seen_ns = self._lease.quorum_sent_ns(self._context.members, now_ns)
+        last_seen_ns = self._lease.find_quorum_sent_ns(self._context.members, now_ns)
         while waiting and waiting[0][0] <= last_seen_ns:
             self._context.out.append(Ready(waiting.popleft()[1]))
         return bool(waiting) and self._requested_ns < waiting[0][0]

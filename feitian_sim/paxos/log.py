@@ -23,7 +23,7 @@ class Log:
         #: The highest slot that ever held an entry.
         self.last = 0
 
-    def entry(self, slot: int) -> Entry | None:
+    def get_entry(self, slot: int) -> Entry | None:
         """Return the entry in ``slot``, or None if the slot is empty or compacted."""
         return self._entries.get(slot)
 

@@ -59,7 +59,7 @@ class Majority(QuorumSystem):
 QUORUM_SYSTEMS: Mapping[str, type[QuorumSystem]] = {"majority": Majority}
 
 
-def bit_set(numbers: Iterable[int]) -> int:
+def build_bit_set(numbers: Iterable[int]) -> int:
     """Return the bit set of distinct member numbers."""
     return sum(1 << number for number in numbers)
 
@@ -83,7 +83,7 @@ class Phase(dict[int, bool]):
         return [
             subset
             for subset in subsets
-            if self[bits := bit_set(subset)] and not any(self[bits ^ 1 << number] for number in subset)
+            if self[bits := build_bit_set(subset)] and not any(self[bits ^ 1 << number] for number in subset)
         ]
 
 
@@ -99,7 +99,7 @@ class Quorums:
         self.zones = dict(enumerate(zones))
         self._phases: dict[tuple[int, ...], tuple[Phase, Phase]] = {}
 
-    def phases(self, members: tuple[int, ...]) -> tuple[Phase, Phase]:
+    def get_phases(self, members: tuple[int, ...]) -> tuple[Phase, Phase]:
         """Return the quorums of ``members`` in phase 1 and in phase 2."""
         if (phases := self._phases.get(members)) is None:
             system, placed = self._system, tuple(Member(number, self.zones.get(number, 0)) for number in members)
@@ -111,11 +111,11 @@ class Quorums:
 
     def can_elect(self, voters: Iterable[int], members: tuple[int, ...]) -> bool:
         """Return whether ``voters`` include a phase 1 quorum of ``members``, and so hold every committed entry."""
-        return self.phases(members)[0][bit_set(voters)]
+        return self.get_phases(members)[0][build_bit_set(voters)]
 
     def can_commit(self, voters: Iterable[int], members: tuple[int, ...]) -> bool:
         """Return whether ``voters`` include a phase 2 quorum of ``members``, and so sustain an elected leader."""
-        return self.phases(members)[1][bit_set(voters)]
+        return self.get_phases(members)[1][build_bit_set(voters)]
 
     def can_recover(self, voters: Sequence[int], members: tuple[int, ...]) -> bool:
         """Return whether ``voters`` can both elect a leader and commit entries."""
@@ -140,12 +140,12 @@ class Quorums:
 
     def find_defect(self, members: tuple[int, ...]) -> str:
         """Enumerate the subsets of ``members``, and describe the first requirement that is violated; "" if none is."""
-        everyone, phases = bit_set(members), self.phases(members)
+        everyone, phases = build_bit_set(members), self.get_phases(members)
         for number, phase in enumerate(phases, 1):
             if not phase[everyone]:
                 return f"all {len(members)} members together are no quorum of phase {number}"
         for voters in (subset for size in range(1, len(members)) for subset in combinations(members, size)):
-            bits, others = bit_set(voters), [member for member in members if member not in voters]
+            bits, others = build_bit_set(voters), [member for member in members if member not in voters]
             for number, phase in enumerate(phases, 1):
                 if phase[bits] and not all(phase[bits | 1 << other] for other in others):
                     return f"members {list(voters)} are a quorum of phase {number}, but a superset of them is not"

@@ -169,12 +169,12 @@ class Replica:
         """The last slot that has been compacted into a snapshot."""
         return self._context.acceptor.log.base
 
-    def lease_until_ns(self, now_ns: int) -> int:
+    def compute_lease_expiry_ns(self, now_ns: int) -> int:
         """Return the time until which this replica may answer reads locally; at most ``now_ns`` if it may not."""
         leadership = self._role.leadership
         if leadership is None or not leadership.established:
             return now_ns
-        return leadership.lease.until_ns(self._context.members, now_ns)
+        return leadership.lease.compute_expiry_ns(self._context.members, now_ns)
 
     # Time
 
@@ -288,8 +288,8 @@ class Replica:
         leadership = self._role.leadership
         return (
             leadership is not None
-            and now_ns < leadership.lease.until_ns(members, now_ns)
-            and self._context.quorums.can_elect(leadership.lease.holders(now_ns), members)
+            and now_ns < leadership.lease.compute_expiry_ns(members, now_ns)
+            and self._context.quorums.can_elect(leadership.lease.list_bound_members(now_ns), members)
         )
 
     # Disk

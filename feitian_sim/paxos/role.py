@@ -141,7 +141,7 @@ class Role:
         context = self._context
         if not context.acceptor.voter or self.is_removed(sender, chosen):
             return True
-        if self.leadership is not None and now_ns < self.leadership.lease.until_ns(context.members, now_ns):
+        if self.leadership is not None and now_ns < self.leadership.lease.compute_expiry_ns(context.members, now_ns):
             return True
         return sender != self.leader and not self.timer.follower_lease.is_free(now_ns)
 

@@ -29,7 +29,7 @@ class Texts:
         # By the value's identity. The value is kept with its text, so that its identity is not reused.
         self._known: dict[int, tuple[Any, str]] = {}
 
-    def of(self, value: Any) -> str:
+    def get_repr(self, value: Any) -> str:
         """Return the cached ``repr`` of ``value``."""
         known = self._known.get(id(value))
         if known is None:
@@ -62,17 +62,17 @@ class DurabilityTrace:
         """Wrap the callback of a read that starts now, so that a fact is emitted when the read is allowed."""
         requested_ns = self._sim.now
 
-        def ready() -> None:
+        def on_read_allowed() -> None:
             self._sim.emit(ReadAllowed(self._group, self._member, requested_ns))
             on_ready()
 
-        return ready
+        return on_read_allowed
 
     def on_recovered(self, acceptor: Acceptor) -> None:
         """Emit the journal's content after a restart. It may hold records whose sync was never acknowledged."""
         self._emit_promise(acceptor.promised)
         for slot, entry in acceptor.log.list_accepted_from(acceptor.log.base + 1):
-            ballot, text = entry.ballot, self._texts.of(entry.value)
+            ballot, text = entry.ballot, self._texts.get_repr(entry.value)
             self._sim.emit(ReadAgain(self._group, self._member, slot, ballot.round, ballot.proposer, text))
 
     def _emit(self, record: Record) -> None:
@@ -95,9 +95,9 @@ class DurabilityTrace:
 
     def _emit_accepted(self, entries: Any) -> None:
         for slot, (ballot, value, _) in entries:
-            text = self._texts.of(value)
+            text = self._texts.get_repr(value)
             self._sim.emit(AcceptanceDurable(self._group, self._member, slot, ballot.round, ballot.proposer, text))
 
     def _emit_learned(self, entries: Any) -> None:
         for slot, entry in entries:
-            self._sim.emit(LearnedDurable(self._group, self._member, slot, self._texts.of(entry.value)))
+            self._sim.emit(LearnedDurable(self._group, self._member, slot, self._texts.get_repr(entry.value)))

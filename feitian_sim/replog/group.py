@@ -44,7 +44,7 @@ class Group:
         self.texts = Texts()
         self._numbers = {address: number for number, address in self.addresses.items()}
 
-    def number_of(self, address: str) -> int | None:
+    def find_member_number(self, address: str) -> int | None:
         """The number of the member that listens at ``address``."""
         return self._numbers.get(address)
 
@@ -63,7 +63,7 @@ class Group:
         has_leader = any(self.running[number].is_leader for number in reached) or self.quorums.can_elect(reached, members)
         return not (has_leader and self.quorums.can_commit(reached, members))
 
-    def machine_of(self, number: int) -> str:
+    def get_machine_name(self, number: int) -> str:
         """The name of a member's machine."""
         return self.addresses[number].removeprefix("tcp://").rpartition(":")[0]
 
@@ -71,9 +71,10 @@ class Group:
         """Emit the user-defined quorums of a membership for the invariants."""
         if not self.quorums.is_majority and sim.facts.wants(QuorumsDeclared):
             phases = [
-                [",".join(map(str, quorum)) for quorum in phase.list_minimal()] for phase in self.quorums.phases(members)
+                [",".join(map(str, quorum)) for quorum in phase.list_minimal()]
+                for phase in self.quorums.get_phases(members)
             ]
-            machines = " ".join(map(self.machine_of, members))
+            machines = " ".join(map(self.get_machine_name, members))
             sim.emit(QuorumsDeclared(self.name, ",".join(map(str, members)), machines, *map(" ".join, phases)))
 
     def admit(self, number: int, address: str, zone: int = 0) -> None:

@@ -63,7 +63,7 @@ class HeartbeatElision:
         if not leader.replica.is_idle(()):
             # Something is in progress at the leader itself.
             return False
-        listeners = self._listeners_of(leader)
+        listeners = self._list_listeners(leader)
         if listeners is None:
             return False
         numbers = tuple(listener.me for listener in listeners)
@@ -80,7 +80,7 @@ class HeartbeatElision:
 
     def is_still_valid(self, leader: ReplicatedLog) -> bool:
         """Whether elision may continue after a change in the data centre."""
-        return self._listeners_of(leader) == self._listeners and all(
+        return self._list_listeners(leader) == self._listeners and all(
             listener is leader or listener.follows(leader) for listener in self._listeners
         )
 
@@ -98,9 +98,9 @@ class HeartbeatElision:
             elif (since_ns := self._separated_ns.pop(number, None)) is not None and self.is_active:
                 self._endpoint.assume_lost_heartbeats(address, since_ns=since_ns, every_ns=self._heartbeat_ns)
 
-    def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
+    def _list_listeners(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
         """Return the running members that receive every heartbeat, or None if any may miss or delay one."""
-        found: list[ReplicatedLog] = []
+        listeners: list[ReplicatedLog] = []
         if leader.is_paused:
             return None
         for number in leader.replica.members:
@@ -111,19 +111,19 @@ class HeartbeatElision:
                 # If a clock is wrong, the time at which its member would have received a heartbeat is unknown.
                 return None
             if member is leader:
-                found.append(member)
+                listeners.append(member)
                 continue
             here, there = leader.machine, member.machine
             reachable = self._network.reachable(here, there), self._network.reachable(there, here)
             if member.is_paused:
                 return None
             if self._endpoint.is_exchange_certain(self._group.addresses[number]):
-                found.append(member)
+                listeners.append(member)
             elif any(reachable):
                 return None
-        return tuple(found)
+        return tuple(listeners)
 
-    def last_elided_ns(self, now_ns: int) -> int:
+    def compute_last_elided_ns(self, now_ns: int) -> int:
         """Time of the last elided heartbeat; negative if none was due yet."""
         if now_ns < self._since_ns:
             return -1

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Protocol
 from feitian_sim.checking import protocols
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.checking.memberships import KnowsMembers, members_in
+from feitian_sim.checking.memberships import KnowsMembers, parse_members
 
 if TYPE_CHECKING:
     from feitian_sim.replog import facts
@@ -265,7 +265,7 @@ class AcknowledgedIsDurable(KnowsMembers):
         if fact.error or fact.op not in ("create", "put", "delete", "multi"):
             return
         self.evaluated += 1
-        members = self.members_for("nuwa", fact.zxid)
+        members = self.get_members("nuwa", fact.zxid)
         holders = members.intersection(self._holders.get(("nuwa", fact.zxid), ()))
         if not self.is_quorum("nuwa", members, holders, phase=2):
             text = (
@@ -287,12 +287,12 @@ class MembersChangeByOne(KnowsMembers):
     def _on_members_changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
         super()._on_members_changed(now_ns, fact)
         self.evaluated += 1
-        members, known = members_in(fact), self.memberships[fact.group][fact.slot]
+        members, known = parse_members(fact), self.memberships[fact.group][fact.slot]
         if known != members:
             self.violate(
                 now_ns, f"the members at slot {fact.slot} of {fact.group} are {sorted(known)} and {fact.members}"
             )
-        before = self.members_for(fact.group, fact.slot)
+        before = self.get_members(fact.group, fact.slot)
         if len(before ^ members) != 1:
             self.violate(now_ns, f"{fact.group}: {sorted(before)} became {sorted(members)} at slot {fact.slot}")
 
@@ -353,7 +353,7 @@ class PromisedBeforeUsed(KnowsMembers):
         return ballot[1] == 1
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of all replicated logs."""
     return [
         Agreement(),

@@ -5,14 +5,14 @@ from __future__ import annotations
 import math
 
 from feitian_sim.kernel.measures.intervals import Interval
-from feitian_sim.kernel.measures.metric import Metric, Tables, rows
+from feitian_sim.kernel.measures.metric import Metric, Tables, select_rows
 from feitian_sim.replog.facts import LeaderAbsent, LeaderElected
 
 
 def list_vacancies(tables: Tables, kind: str, name_column: str, name: str) -> list[Interval]:
     """Return the intervals that the :class:`~feitian_sim.replog.Vacancy` of this name reports in facts of ``kind``."""
-    ended = rows(tables.columns(kind), **{name_column: name})
-    unfinished = rows(tables.columns("run.unfinished"), ends_as=kind, what=name)
+    ended = select_rows(tables.columns(kind), **{name_column: name})
+    unfinished = select_rows(tables.columns("run.unfinished"), ends_as=kind, what=name)
     intervals = list(zip(ended.get("start_s", ()), ended.get("time_s", ()), strict=True))
     return intervals + [(start_s, math.inf) for start_s in unfinished.get("start_s", ())]
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 NO_MAJORITY = "a majority does not answer"
 
 
-def next_members(
+def choose_next_members(
     members: tuple[int, ...],
     leaving: int | None,
     joining: int | None,

@@ -57,7 +57,7 @@ from feitian_sim.replog.facts import (
 )
 from feitian_sim.replog.group import Group
 from feitian_sim.replog.heartbeat_elision import HeartbeatElision
-from feitian_sim.replog.replacement import NO_MAJORITY, next_members
+from feitian_sim.replog.replacement import NO_MAJORITY, choose_next_members
 from feitian_sim.replog.stable_store import StableStore
 from feitian_sim.replog.transport import Transport
 from feitian_sim.replog.vacancy import Vacancy
@@ -77,7 +77,7 @@ class StateMachine(Protocol):
         """Apply the next command and return the result for its proposer."""
         ...
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         """A copy of the state that later commands do not change, and its size in bytes."""
         ...
 
@@ -87,7 +87,7 @@ class StateMachine(Protocol):
         ...
 
     def restore(self, image: Any) -> None:
-        """Replace the state with a copy returned by :meth:`image`."""
+        """Replace the state with a copy returned by :meth:`take_snapshot`."""
         ...
 
 
@@ -238,7 +238,7 @@ class ReplicatedLog:
             self._start(0, self._sim.now, fresh=True)
             return
         # Without a snapshot, the state machine holds the preloaded state, which must be read as well.
-        image_bytes = snapshot.size_bytes if snapshot is not None else self.state.image()[1]
+        image_bytes = snapshot.size_bytes if snapshot is not None else self.state.take_snapshot()[1]
         size_bytes = image_bytes + sum(record.size_bytes for record in records)
         self._loading = self._sim.unfinished.start(self._sim.now, MemberRecovered.kind, group.name)
         stream_file(self._store.disk, "read", size_bytes, self._owner, partial(self._read_back, self._sim.now))
@@ -343,7 +343,7 @@ class ReplicatedLog:
         Without a valid lease, this time is not in the future.
         """
         self._count_elided_heartbeats()
-        return self.replica.lease_until_ns(self._clock.monotonic_ns)
+        return self.replica.compute_lease_expiry_ns(self._clock.monotonic_ns)
 
     def propose(
         self, command: Any, size_bytes: int, on_result: Callable[[Any], object], on_lost: Callable[[str], object]
@@ -356,7 +356,7 @@ class ReplicatedLog:
         # Two cores may work on two commands at once. Their order must be kept, since the second may depend on the
         # first.
         # The members apply this very object, many in one event.
-        self._sim.starts(id(command))
+        self._sim.note_condition_start(id(command))
         self._proposals.append(((on_result, on_lost), command, size_bytes, self.epoch))
         self._cpu.submit(cost_ns, self._owner, self._propose)
 
@@ -410,7 +410,7 @@ class ReplicatedLog:
     def _plan_replacement(self, leaving: int | None, joining: int | None) -> tuple[tuple[int, ...] | None, str]:
         self._count_elided_heartbeats()
         now_ns, replica = self._clock.monotonic_ns, self.replica
-        return next_members(
+        return choose_next_members(
             replica.members,
             leaving,
             joining,
@@ -442,7 +442,7 @@ class ReplicatedLog:
     # Messages and records
 
     def _on_message(self, sender: str, message: Any) -> None:
-        number = self._group.number_of(sender)
+        number = self._group.find_member_number(sender)
         if number is None or not self.ready:
             return
         if type(message) is Fetch and self._transport.is_answering_fetch(sender):
@@ -463,7 +463,7 @@ class ReplicatedLog:
             # It was queued when the connection closed, and would restart the election timer.
             return
         self._resume_leader_heartbeats(sender)
-        leader = None if self.config.pre_vote else self._leader()
+        leader = None if self.config.pre_vote else self._find_leader()
         now_ns = self._clock.monotonic_ns
         before = self.replica.ballot
         effects = self.replica.on_message(sender, message, now_ns)
@@ -551,7 +551,7 @@ class ReplicatedLog:
                 for follow in self.on_follow:
                     follow()
             case TakeSnapshot():
-                image, size_bytes = self.state.image()
+                image, size_bytes = self.state.take_snapshot()
                 snapshot = Snapshot(effect.index, effect.members, image, size_bytes, object_count=self.state.object_count)
                 self._store.save(snapshot, self._on_snapshot_saved)
             case Restore():
@@ -572,7 +572,7 @@ class ReplicatedLog:
         elif not isinstance(value, Noop):
             result = self.state.apply(effect.slot, value)
         if self._sim.facts.wants(Applied):
-            self._sim.emit(Applied(self._group.name, self.me, effect.slot, self._group.texts.of(value)))
+            self._sim.emit(Applied(self._group.name, self.me, effect.slot, self._group.texts.get_repr(value)))
         if ticket is not None:
             ticket[0](result)
 
@@ -621,14 +621,14 @@ class ReplicatedLog:
                 return
             self._timer.cancel()
         self._timer_due_ns = due_ns
-        self._timer = self._clock.timer(self._owner, due_ns, self._on_timer)
+        self._timer = self._clock.start_timer(self._owner, due_ns, self._on_timer)
 
     def _arm_announcement(self) -> None:
         """Set the timer for announcing chosen slots to the followers, since elided heartbeats announce nothing."""
         due_ns = self.replica.announce_due_ns
         if due_ns is not None and (self._timer is None or not self._timer.active):
             self._timer_due_ns = due_ns
-            self._timer = self._clock.timer(self._owner, due_ns, self._announce)
+            self._timer = self._clock.start_timer(self._owner, due_ns, self._announce)
 
     def _announce(self) -> None:
         self._timer = None
@@ -649,7 +649,7 @@ class ReplicatedLog:
             return
         due_ns = self.replica.answer_due_ns
         if due_ns is not None and not self.replica.is_idle(self._elision.numbers):
-            self._answer_timer = self._clock.timer(self._owner, due_ns, self._answer_is_due)
+            self._answer_timer = self._clock.start_timer(self._owner, due_ns, self._answer_is_due)
 
     def _answer_is_due(self) -> None:
         self._answer_timer = None
@@ -684,10 +684,10 @@ class ReplicatedLog:
 
     def _leader_elides(self) -> bool:
         """Return whether the leader elides its heartbeats to this member, in which case silence is expected."""
-        leader = self._leader()
+        leader = self._find_leader()
         return leader is not None and leader is not self and leader.elides_for(self)
 
-    def _leader(self) -> ReplicatedLog | None:
+    def _find_leader(self) -> ReplicatedLog | None:
         """Return the running member that this member considers the leader, possibly itself."""
         number = self.replica.leader
         return self._group.running.get(number) if number is not None else None
@@ -702,7 +702,7 @@ class ReplicatedLog:
         A candidate that is cut off from the leader may still reach this member. The elided heartbeats would have renewed
         this member's lease to its leader, so they must be applied before the candidate's message is handled.
         """
-        leader = self._leader() if self._group.eliding else None
+        leader = self._find_leader() if self._group.eliding else None
         if (
             leader is not None
             and leader.elides_for(self)
@@ -719,7 +719,7 @@ class ReplicatedLog:
     def _count_elided_heartbeats(self) -> None:
         """Renew the lease as if the heartbeats elided so far had been sent."""
         if self._elision.is_active:
-            sent_ns = self._elision.last_elided_ns(self._clock.monotonic_ns)
+            sent_ns = self._elision.compute_last_elided_ns(self._clock.monotonic_ns)
             if sent_ns >= 0:
                 self.replica.assume_round(sent_ns, self._elision.numbers)
 
@@ -752,7 +752,7 @@ class ReplicatedLog:
             return
         if self.replica.is_leader:
             self._count_elided_heartbeats()
-        sent_ns = self._elision.last_elided_ns(self._clock.monotonic_ns)
+        sent_ns = self._elision.compute_last_elided_ns(self._clock.monotonic_ns)
         for member in self._elision.end():
             if sent_ns >= 0 and member is not self and member._owner.alive and member.replica.leader == self.me:
                 member.replica.assume_heartbeat(sent_ns)

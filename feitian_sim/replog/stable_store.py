@@ -97,9 +97,9 @@ class StableStore:
 
     def read_durable_state(self) -> tuple[list[Any], Snapshot | None]:
         """Return the records and the newest snapshot that are on the disk at a restart."""
-        snapshots: list[Any] = self._snapshots.records()
+        snapshots: list[Any] = self._snapshots.list_records()
         self.snapshot = max(snapshots, key=lambda snapshot: snapshot.index) if snapshots else None
-        return self._journal.records(), self.snapshot
+        return self._journal.list_records(), self.snapshot
 
     def sync_kept(self, callback: Callable[..., object], *args: Any) -> None:
         """Sync the records found at a restart, then call ``callback(*args)``."""
@@ -170,7 +170,7 @@ class StableStore:
             self._write_snapshot()
 
     def _on_snapshot_saved(self, snapshot: Snapshot, on_saved: Callable[[Snapshot], object]) -> None:
-        kept: list[Any] = self._snapshots.records()
+        kept: list[Any] = self._snapshots.list_records()
         if snapshot in kept:
             self._snapshots.cut(kept.index(snapshot))
         on_saved(snapshot)

@@ -8,7 +8,7 @@ from pathlib import Path
 from pkgutil import resolve_name
 from typing import NamedTuple
 
-from feitian_sim.experiments.kinds import kind_of
+from feitian_sim.experiments.kinds import read_study_kind
 from feitian_sim.experiments.results.confinement import check_tree
 from feitian_sim.experiments.results.manifest import Setup
 from feitian_sim.experiments.results.reader import StudyFolder
@@ -46,7 +46,7 @@ class Attached(NamedTuple):
 
 def build_report(folder: Path) -> Report:
     """Return the report of a results folder. Raises EnvironmentFailure if it is unfinished or damaged."""
-    report: Report = resolve_name(kind_of(check_tree(folder)).report)(folder)
+    report: Report = resolve_name(read_study_kind(check_tree(folder)).report)(folder)
     results = StudyFolder(folder)
     evidence = describe_evidence(list_metrics(report.select(Priority.SHOWN)), Setup(**results.manifest.get("setup", {})))
     return replace(

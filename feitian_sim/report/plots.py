@@ -95,15 +95,15 @@ def as_list(names: str | Sequence[str]) -> list[str]:
     return [names] if isinstance(names, str) else list(names)
 
 
-def _method(figure: str, doc: str) -> Callable[..., Drawing]:
+def _create_draw_method(figure: str, doc: str) -> Callable[..., Drawing]:
     """Create the method of :class:`Plots` that draws ``figure``, with ``doc`` as its docstring."""
 
-    def method(self: Plots, *arguments: Any, **options: Any) -> Drawing:
+    def draw_this_figure(self: Plots, *arguments: Any, **options: Any) -> Drawing:
         return self(figure, *arguments, **options)
 
-    method.__name__ = figure.replace("-", "_")
-    method.__doc__ = doc
-    return method
+    draw_this_figure.__name__ = figure.replace("-", "_")
+    draw_this_figure.__doc__ = doc
+    return draw_this_figure
 
 
 class Plots(Plotter):
@@ -120,39 +120,45 @@ class Plots(Plotter):
         """The same as ``plot(name)``."""
         return self(name, width_in, baseline=baseline)
 
-    recovery = _method(
+    recovery = _create_draw_method(
         "recovery", "The states of all systems, Pangu's repair, and the workloads' throughput and latency."
     )
-    throughput = _method("throughput", "The throughput of each workload over time.")
-    latency = _method("latency", "The p50 and the p99 of each workload's latency over time.")
-    latency_cdf = _method("latency-cdf", "The distribution of each workload's latency.")
-    redundancy = _method("redundancy", "Degraded chunks over time.")
-    repair = _method("repair", "The repair queue over time.")
-    traffic = _method("traffic", "Traffic by class of link over time.")
-    power = _method("power", "Power of machines, disks and switches over time.")
-    disk_use = _method("disk-use", "Disk utilisation of each machine at the start and end of the run.")
-    machine_use = _method("machine-use", "CPU, memory, GPU, disk and NIC utilisation over time, by kind of machine.")
-    flows = _method("flows", "Distribution of flow completion times.")
-    resources = _method("resources", "Resources requested, granted and used over time.")
-    job_queue = _method("job-queue", "Numbers of waiting and running jobs and task instances over time.")
-    completion = _method("completion", "Distributions of job completion time and slowdown.")
-    job_gantt = _method("job-gantt", "Gantt chart of the job with the most failed and backup attempts.")
-    job_transfers = _method("job-transfers", "Input, shuffle and output rates of jobs over time.")
-    job_dag = _method("job-dag", "The tasks of the largest job with the critical path.")
-    quota = _method("quota", "Shares of quota groups over time.")
-    decisions = _method("decisions", "Latency and rate of the FuxiMaster's decisions.")
-    service = _method("service", "The partitions of services, such as OTS, over time.")
-    objects = _method("objects", "The bytes that OSS stores over time.")
-    instances = _method("instances", "ECS host use, capacity sold, VM outages and rejected VM requests over time.")
-    migrations = _method("migrations", "Pre-copy rounds, duration and downtime of live migrations.")
-    databases = _method("databases", "The lag of read replicas over time.")
-    pages = _method("pages", "The instances of web applications over time.")
-    goodput = _method("goodput", "Goodput, failures and attempts of each service whose requests failed or were retried.")
-    queries = _method("queries", "The queries of ODPS that run and wait over time.")
-    waiting = _method("waiting", "Tail distribution of the time that requests wait for a CPU core.")
-    rollout = _method("rollout", "Versions by module over time.")
-    alarms = _method("alarms", "Alarms by rule over time, and the faults that happened.")
-    detection = _method("detection", "Recall, precision, time to detect and false alarms by kind of fault.")
-    attempts = _method("attempts", "Attack attempts of a compromised machine, by rejection reason.")
-    cdf = _method("cdf", "The distributions that the scenario's ``show`` names, over all runs.")
-    plugin_metrics = _method("plugin-metrics", "The values that plug-ins have recorded, over time.")
+    throughput = _create_draw_method("throughput", "The throughput of each workload over time.")
+    latency = _create_draw_method("latency", "The p50 and the p99 of each workload's latency over time.")
+    latency_cdf = _create_draw_method("latency-cdf", "The distribution of each workload's latency.")
+    redundancy = _create_draw_method("redundancy", "Degraded chunks over time.")
+    repair = _create_draw_method("repair", "The repair queue over time.")
+    traffic = _create_draw_method("traffic", "Traffic by class of link over time.")
+    power = _create_draw_method("power", "Power of machines, disks and switches over time.")
+    disk_use = _create_draw_method("disk-use", "Disk utilisation of each machine at the start and end of the run.")
+    machine_use = _create_draw_method(
+        "machine-use", "CPU, memory, GPU, disk and NIC utilisation over time, by kind of machine."
+    )
+    flows = _create_draw_method("flows", "Distribution of flow completion times.")
+    resources = _create_draw_method("resources", "Resources requested, granted and used over time.")
+    job_queue = _create_draw_method("job-queue", "Numbers of waiting and running jobs and task instances over time.")
+    completion = _create_draw_method("completion", "Distributions of job completion time and slowdown.")
+    job_gantt = _create_draw_method("job-gantt", "Gantt chart of the job with the most failed and backup attempts.")
+    job_transfers = _create_draw_method("job-transfers", "Input, shuffle and output rates of jobs over time.")
+    job_dag = _create_draw_method("job-dag", "The tasks of the largest job with the critical path.")
+    quota = _create_draw_method("quota", "Shares of quota groups over time.")
+    decisions = _create_draw_method("decisions", "Latency and rate of the FuxiMaster's decisions.")
+    service = _create_draw_method("service", "The partitions of services, such as OTS, over time.")
+    objects = _create_draw_method("objects", "The bytes that OSS stores over time.")
+    instances = _create_draw_method(
+        "instances", "ECS host use, capacity sold, VM outages and rejected VM requests over time."
+    )
+    migrations = _create_draw_method("migrations", "Pre-copy rounds, duration and downtime of live migrations.")
+    databases = _create_draw_method("databases", "The lag of read replicas over time.")
+    pages = _create_draw_method("pages", "The instances of web applications over time.")
+    goodput = _create_draw_method(
+        "goodput", "Goodput, failures and attempts of each service whose requests failed or were retried."
+    )
+    queries = _create_draw_method("queries", "The queries of ODPS that run and wait over time.")
+    waiting = _create_draw_method("waiting", "Tail distribution of the time that requests wait for a CPU core.")
+    rollout = _create_draw_method("rollout", "Versions by module over time.")
+    alarms = _create_draw_method("alarms", "Alarms by rule over time, and the faults that happened.")
+    detection = _create_draw_method("detection", "Recall, precision, time to detect and false alarms by kind of fault.")
+    attempts = _create_draw_method("attempts", "Attack attempts of a compromised machine, by rejection reason.")
+    cdf = _create_draw_method("cdf", "The distributions that the scenario's ``show`` names, over all runs.")
+    plugin_metrics = _create_draw_method("plugin-metrics", "The values that plug-ins have recorded, over time.")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from feitian_sim.experiments.kinds import kind_of
+from feitian_sim.experiments.kinds import read_study_kind
 from feitian_sim.experiments.results.confinement import write_file
 from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.experiments.studies.run import Run
@@ -37,7 +37,7 @@ def report(folder: str | Path, formats: Sequence[str] | None = None) -> list[Pat
         paths += drawing.save(folder / "figures", default_formats if formats is None else formats)
     try:
         # The console comes first, because the page links it if it exists.
-        if kind_of(folder) is Run:
+        if read_study_kind(folder) is Run:
             paths += write_default_page(folder)
     finally:
         page = format_page(content, gallery, has_console=(folder / CONSOLE_FILE).is_file())

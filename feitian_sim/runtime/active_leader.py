@@ -34,7 +34,7 @@ class ActiveLeader(Generic[Term]):
     @property
     def serving(self) -> ElectedServer[Term] | None:
         """The current leader, or None. If several servers claim leadership, the highest epoch wins."""
-        return max((server for server in self._servers if server.term is not None), key=_epoch, default=None)
+        return max((server for server in self._servers if server.term is not None), key=_get_epoch, default=None)
 
     @property
     def term(self) -> Term | None:
@@ -42,7 +42,7 @@ class ActiveLeader(Generic[Term]):
         serving = self.serving
         return serving.term if serving is not None else None
 
-    def epoch(self) -> int:
+    def get_epoch(self) -> int:
         """The leader's epoch; 0 when there is no leader."""
         term = self.term
         return term.epoch if term is not None else 0
@@ -50,12 +50,12 @@ class ActiveLeader(Generic[Term]):
     def serves_at(self, address: str, epoch: int) -> bool:
         """Whether the current leader has this address and this epoch."""
         serving = self.serving
-        return serving is not None and _epoch(serving) == epoch and serving.process.address == address
+        return serving is not None and _get_epoch(serving) == epoch and serving.process.address == address
 
-    def zone_latency_ns(self, machine: Machine) -> int:
+    def get_zone_latency_ns(self, machine: Machine) -> int:
         """The latency between the zones of a machine and of the leader; 0 when there is no leader."""
         serving = self.serving
-        return self._network.zone_latency_ns(machine, serving.machine) if serving is not None else 0
+        return self._network.get_zone_latency_ns(machine, serving.machine) if serving is not None else 0
 
     def elide(self, server: str, elided: bool) -> None:
         """Record whether a server's heartbeats are elided from now on.
@@ -67,5 +67,5 @@ class ActiveLeader(Generic[Term]):
         """Record that a server's last elided heartbeat arrived at ``at_ns``."""
 
 
-def _epoch(server: ElectedServer[Term]) -> int:
+def _get_epoch(server: ElectedServer[Term]) -> int:
     return server.term.epoch if server.term is not None else 0

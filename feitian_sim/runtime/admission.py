@@ -21,7 +21,7 @@ from feitian_sim.hardware.resources import open_meter
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.settings.marks import Acts
-from feitian_sim.kernel.settings.types import Duration, StrictModel, WithOwnPolicy, written
+from feitian_sim.kernel.settings.types import Duration, StrictModel, WithOwnPolicy, mark_as_text
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 
@@ -46,12 +46,12 @@ class CodelConfig(StrictModel):
     """CoDel: a request may wait for ``interval``, but only for ``target`` if it joins a standing queue."""
 
     target: Duration = Field(
-        default=written("5ms"),
+        default=mark_as_text("5ms"),
         gt=0,
         description="Longest wait of a request that joins a standing queue; default 5ms. Source: Maurer, ACM Queue 2015.",
     )
     interval: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="A queue that has not been empty for this time is standing; also the longest wait in any other "
         "queue; default 100ms. Source: as target.",
@@ -85,7 +85,7 @@ class AdmissionConfig(WithOwnPolicy):
         "queue is standing (adaptive-lifo); default fifo. Source: Maurer, ACM Queue 2015.",
     )
     lifo_after: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         description="With adaptive-lifo, a queue that has not been empty for this time is standing; default 100ms. "
         "Source: CoDel's interval in Maurer, ACM Queue 2015.",
     )
@@ -95,7 +95,7 @@ class AdmissionConfig(WithOwnPolicy):
     )
 
     @staticmethod
-    def policy_base() -> type[AdmissionPolicy]:
+    def get_policy_base() -> type[AdmissionPolicy]:
         """The class that a user's policy extends; it applies in addition to the other keys."""
         return AdmissionPolicy
 
@@ -319,7 +319,7 @@ class Admission(Generic[Item]):
 
 def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]) -> AdmissionQueue[Item]:
     """Return a server's queue, with a new object of the user's policy if ``config`` names one."""
-    return AdmissionQueue(config, drop, config.own_policy())
+    return AdmissionQueue(config, drop, config.create_own_policy())
 
 
 class HandlerAdmission:
@@ -349,16 +349,16 @@ class HandlerAdmission:
 
     def submit(self, handler: Handler, call: IncomingCall) -> None:
         """Start, queue or reject a call."""
-        self._threads.submit((handler, call), call.deadline_ns, self.kind_of(call))
+        self._threads.submit((handler, call), call.deadline_ns, self.classify_call(call))
 
-    def kind_of(self, call: IncomingCall) -> object:
+    def classify_call(self, call: IncomingCall) -> object:
         """Return a key that calls with similar service times share."""
         return type(call.message)
 
     def release(self, call: IncomingCall) -> None:
         """Free a call's thread in a separate event, so that no handler runs inside another that is answering."""
         call.on_answer = None
-        self._endpoint.owner.call_later(0, self._threads.finish, self.in_service.pop(call), self.kind_of(call))
+        self._endpoint.owner.call_later(0, self._threads.finish, self.in_service.pop(call), self.classify_call(call))
 
     def _start(self, item: tuple[Handler, IncomingCall]) -> None:
         handler, call = item

@@ -17,8 +17,8 @@ from feitian_sim.runtime.health import diagnose_loss, inspect_log
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, log_window, one_per_rack, quorum_choice
-from feitian_sim.runtime.summary import SummaryRow, if_positive, loss
+from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, create_quorum_choice, log_window, one_per_rack
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_loss
 
 if TYPE_CHECKING:
     from feitian_sim.nuwa.wiring import NuwaCell
@@ -48,7 +48,7 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     context.at_end.append(emit_states)
     if config.changes_members:
         machine, owner = context.datacenter.client_machines[0], context.sim.owner("nuwa.operator")
-        endpoint = context.kuafu.endpoint(owner, machine, _OPERATOR_PORT, context.identities.operator())
+        endpoint = context.kuafu.open_endpoint(owner, machine, _OPERATOR_PORT, context.identities.issue_for_operator())
         changes = MemberChanges(nuwa, context.datacenter.machines, endpoint, config, context.on_daemon_installed)
         context.at_start.append(changes.start)
     return nuwa
@@ -58,25 +58,25 @@ _EXPIRIES = "nuwa.session_expiry_s.* nuwa.sessions_expired_count nuwa.locks_lost
 
 
 def _list_session_timeouts_s(run: MeasuredRun) -> list[float]:
-    default_ns = run.config(NuwaConfig).session
+    default_ns = run.get_config(NuwaConfig).session
     loads = [load for load in run.scenario.load if load.kind in ("nuwa", "nuwa-history", "lock")]
     return [(getattr(load, "session", None) or default_ns) / SECOND for load in loads]
 
 
 def _expires_after_an_election(run: MeasuredRun) -> bool:
-    has_both = run.value("nuwa.sessions_expired_count") > 0 and run.value("nuwa.elections_count") > 0
+    has_both = run.get_value("nuwa.sessions_expired_count") > 0 and run.get_value("nuwa.elections_count") > 0
     return has_both and bool(_list_session_timeouts_s(run))
 
 
 def _loses_sessions_in_an_election(run: MeasuredRun) -> bool:
     # A session that its client gives up is then closed, and may never expire.
     has_given_up = "out of touch" in run.tables.columns("nuwa.session_lost").get("reason", ())
-    return _expires_after_an_election(run) or (has_given_up and run.value("nuwa.elections_count") > 0)
+    return _expires_after_an_election(run) or (has_given_up and run.get_value("nuwa.elections_count") > 0)
 
 
 def _outlasts_a_session(run: MeasuredRun) -> bool:
     # The last heartbeat is up to a third of the timeout old when an outage starts.
-    pause_s = max(run.value("nuwa.write_pause_s"), run.value("nuwa.read_pause_s"))
+    pause_s = max(run.get_value("nuwa.write_pause_s"), run.get_value("nuwa.read_pause_s"))
     return any(pause_s > 2 / 3 * timeout_s for timeout_s in _list_session_timeouts_s(run))
 
 
@@ -95,7 +95,7 @@ LIMITATIONS = (
         lambda run: (
             _expires_after_an_election(run)
             and not _outlasts_a_session(run)
-            and not run.config(NuwaConfig).extends_sessions
+            and not run.get_config(NuwaConfig).extends_sessions
         ),
         factor=3,
     ),
@@ -103,7 +103,7 @@ LIMITATIONS = (
         "nuwa-log-disk",
         "nuwa.write_latency_s.* nuwa.writes_per_s",
         "writes to Nuwa wait for a hard disk, whereas etcd and ZooKeeper usually have SSDs: see nuwa.log.nvram",
-        lambda run: not (run.has_only_ssds or run.config(NuwaConfig).log.nvram),
+        lambda run: not (run.has_only_ssds or run.get_config(NuwaConfig).log.nvram),
         factor=10,
     ),
 )
@@ -122,14 +122,14 @@ NUWA = Subsystem(
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
     title="Nuwa (coordination)",
     summary=(
-        if_positive("nuwa.elections_count", "Paxos leader changes"),
+        show_if_positive("nuwa.elections_count", "Paxos leader changes"),
         SummaryRow("nuwa.leaderless_s.max", "Longest time without a leader"),
-        loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
-        if_positive("nuwa.client_sessions_lost_count", "Sessions lost by the workloads' clients"),
-        if_positive("nuwa.locks_lost_count", "Locks lost"),
+        show_loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
+        show_if_positive("nuwa.client_sessions_lost_count", "Sessions lost by the workloads' clients"),
+        show_if_positive("nuwa.locks_lost_count", "Locks lost"),
     ),
     build=build,
-    invariants="feitian_sim.nuwa.invariants:invariants",
+    invariants="feitian_sim.nuwa.invariants:create_invariants",
     roles={ROLE: one_per_rack("servers", place=1, has_first_leader=True)},
     quorums=(ROLE,),
     resources=(
@@ -137,7 +137,7 @@ NUWA = Subsystem(
         log_window("nuwa", "Nuwa log"),
     ),
     load_limits="feitian_sim.runtime.coordination_limits:LOAD_LIMITS",
-    choices=(quorum_choice("nuwa"),),
+    choices=(create_quorum_choice("nuwa"),),
     decisions=lambda tables: describe_log_catch_ups("nuwa", tables),
     health=lambda cell: inspect_log(ROLE, cell.group),
     cost=lambda cell: cell.measure_cost(),
@@ -160,5 +160,5 @@ NUWA = Subsystem(
     diagnose=_diagnose,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,
-    error_codes_in="feitian_sim.nuwa.messages:error_codes_in",
+    error_codes_in="feitian_sim.nuwa.messages:list_error_codes",
 )

@@ -8,7 +8,7 @@ from feitian_sim.runtime.measured_run import MeasuredRun
 
 def _measure_lock_waits(run: MeasuredRun) -> float:
     # A client also waits for a free lock, while Nuwa records the request: only locks that are mostly held limit.
-    held = run.tables.settled("nuwa.lock_held")
+    held = run.tables.select_after_warmup("nuwa.lock_held")
     if not held or not len(held["lock"]):
         return 0.0
     held_s = float((held["time_s"] - held["start_s"]).sum())

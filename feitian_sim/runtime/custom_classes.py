@@ -29,6 +29,6 @@ def split_reference(value: str | Mapping[str, Any]) -> tuple[str, dict[str, Any]
     return str(value["kind"]), {name: option for name, option in value.items() if name != "kind"}
 
 
-def short_kind(kind: str) -> str:
+def shorten_kind(kind: str) -> str:
     """Return the kind of a load or fault as facts name it: ``Class`` for ``file.py:Class``, else unchanged."""
     return kind.rpartition(":")[2]

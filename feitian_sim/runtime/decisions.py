@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from types import SimpleNamespace
 
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import format_quantity, format_seconds, pluralize
 
@@ -24,7 +24,7 @@ class Action:
 
 def iterate_facts(tables: Tables, kind: str, /, **values: object) -> Iterator[SimpleNamespace]:
     """Yield the facts of a kind that have these values, with their columns as attributes. For short tables."""
-    columns = rows(tables.columns(kind), **values)
+    columns = select_rows(tables.columns(kind), **values)
     for row in zip(*(column.tolist() for column in columns.values()), strict=True):
         yield SimpleNamespace(**dict(zip(columns, row, strict=True)))
 

@@ -19,7 +19,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import StrictModel
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +116,7 @@ class FailureDetector:
         if timeout_ns is None:
             return self._timeout_ns
         if not isinstance(timeout_ns, int | np.integer) or timeout_ns <= 0:
-            raise invalid_result(self._policy, "timeout_ns", timeout_ns, "whole nanoseconds above 0, or None")
+            raise build_result_error(self._policy, "timeout_ns", timeout_ns, "whole nanoseconds above 0, or None")
         return min(int(timeout_ns), self._timeout_ns)
 
     def record_heartbeat(self, server: int, sent_ns: int, at_ns: int) -> None:
@@ -186,7 +186,7 @@ class FailureDetector:
         stale: list[int] = np.flatnonzero(self._watched & ~self._elided & (self._last_seen_ns <= since_ns)).tolist()
         return stale
 
-    def next_check_ns(self, now_ns: int) -> int | None:
+    def find_next_check_ns(self, now_ns: int) -> int | None:
         """Return the first scan time at which a server could time out, or None if no server can."""
         if not self._is_fresh:
             open_ends = (self._last_seen_ns + self._timeouts_ns)[self._watched & ~self._elided]

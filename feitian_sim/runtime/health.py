@@ -52,7 +52,7 @@ def inspect_log(role: str, group: Group) -> Iterator[Condition]:
     if leader is None:
         return
     for number in leader.replica.members:
-        machine = group.machine_of(number)
+        machine = group.get_machine_name(number)
         subject, member = f"{role} on {machine}", group.running.get(number)
         yield Condition(subject, "is down", member is not None, code="member-down", is_tolerated=True)
         if member is not None and member.ready:
@@ -106,7 +106,7 @@ def diagnose_conditions(conditions: Iterable[tuple[str, Condition]]) -> Iterator
 
 def diagnose_loss(run: MeasuredRun, metric: str, system: str, noun: str) -> Iterator[Diagnostic]:
     """Yield a diagnostic if ``metric``, which counts what ``system`` has lost, is above zero."""
-    if count := round(run.value(metric)):
+    if count := round(run.get_value(metric)):
         yield create_degraded("data-lost", f"{system} lost {pluralize(count, noun)}", subject=metric, weight=LOSS_WEIGHT)
 
 

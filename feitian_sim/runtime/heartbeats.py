@@ -36,7 +36,7 @@ class BeatTimes:
         self._scan_ns = scan_ns
         self._phases: dict[str, int] = {}
 
-    def phase_ns(self, server: str) -> int:
+    def get_phase_ns(self, server: str) -> int:
         """Return a server's first heartbeat time: within one period, and away from the leader's timeout scans."""
         phase = self._phases.get(server)
         if phase is None:
@@ -51,17 +51,17 @@ class BeatTimes:
         """Return the causal-tracing label for the state in which a server's heartbeats may be missing."""
         return f"no {self._stream} from {server}"
 
-    def after(self, server: str, now_ns: int) -> int:
+    def compute_next_beat_ns(self, server: str, now_ns: int) -> int:
         """Return the time of the server's first heartbeat after ``now_ns``."""
-        phase = self.phase_ns(server)
+        phase = self.get_phase_ns(server)
         if now_ns < phase:
             return phase
         return phase + ((now_ns - phase) // self._every_ns + 1) * self._every_ns
 
-    def last_arrival_ns(self, server: str, now_ns: int, zone_latency_ns: int = 0) -> int:
+    def compute_last_arrival_ns(self, server: str, now_ns: int, zone_latency_ns: int = 0) -> int:
         """Arrival time of the last heartbeat up to ``now_ns``; negative if none has arrived."""
         way_ns = _WAY_NS + zone_latency_ns
-        return self.after(server, now_ns - way_ns) - self._every_ns + way_ns
+        return self.compute_next_beat_ns(server, now_ns - way_ns) - self._every_ns + way_ns
 
 
 class BeatingServer(Protocol):
@@ -77,7 +77,7 @@ class BeatingServer(Protocol):
         """Whether the process is alive."""
         ...
 
-    def later(self, delay_ns: int, callback: Callable[..., object], *args: object) -> Timer:
+    def call_later(self, delay_ns: int, callback: Callable[..., object], *args: object) -> Timer:
         """Start a timer that is cancelled when the process dies."""
         ...
 
@@ -89,7 +89,7 @@ class BeatingServer(Protocol):
         """Whether the leader knows this process and a heartbeat would certainly reach it."""
         ...
 
-    def zone_latency_ns(self) -> int:
+    def get_zone_latency_ns(self) -> int:
         """The latency between the zones of the server and of the leader."""
         ...
 
@@ -136,7 +136,7 @@ class Heartbeats:
         timer = self._timers.pop(server.name, None)
         if timer is not None:
             timer.cancel()
-            self._sim.starts(self._times.silence_of(server.name))
+            self._sim.note_condition_start(self._times.silence_of(server.name))
         self._materialise(server.name)
 
     def on_acknowledged(self, server: BeatingServer) -> None:
@@ -147,7 +147,7 @@ class Heartbeats:
                 timer.cancel()
             if server.name not in self._elided:
                 server.elide(True)
-            self._elided[server.name] = (server, self._sim.now, server.zone_latency_ns())
+            self._elided[server.name] = (server, self._sim.now, server.get_zone_latency_ns())
             self._listener.elide(server.name, True)
 
     def is_elided(self, server: BeatingServer) -> bool:
@@ -185,8 +185,8 @@ class Heartbeats:
     def _materialise(self, name: str) -> None:
         entry = self._elided.pop(name, None)
         if entry is not None:
-            self._sim.starts(self._times.silence_of(name))
-            arrival_ns = self._times.last_arrival_ns(name, self._sim.now, entry[2])
+            self._sim.note_condition_start(self._times.silence_of(name))
+            arrival_ns = self._times.compute_last_arrival_ns(name, self._sim.now, entry[2])
             # The leader has already received the explicit heartbeat before the first elided one.
             if arrival_ns > entry[1]:
                 self._listener.record_contact(name, arrival_ns)
@@ -197,8 +197,8 @@ class Heartbeats:
         present = self._timers.get(server.name)
         if present is not None:
             present.cancel()
-        delay_ns = self._times.after(server.name, self._sim.now) - self._sim.now
-        self._timers[server.name] = server.later(delay_ns, self._beat, server)
+        delay_ns = self._times.compute_next_beat_ns(server.name, self._sim.now) - self._sim.now
+        self._timers[server.name] = server.call_later(delay_ns, self._beat, server)
 
     def _beat(self, server: BeatingServer) -> None:
         self._arm(server)

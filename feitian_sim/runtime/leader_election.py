@@ -16,7 +16,7 @@ from feitian_sim.hardware.network.network import Network
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
-from feitian_sim.nuwa.discovery import Registration, Resolver, directory_of
+from feitian_sim.nuwa.discovery import Registration, Resolver, format_service_directory
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.facts import ServiceLeaderless
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -55,7 +55,9 @@ class Candidacy:
         self.candidate = Candidate(
             self._sim, self._owner, self.client, election.directory, self._on_election_won, self._on_leadership_lost
         )
-        self._registration = Registration(self.client, election.service, _entry_of(machine), self._endpoint.address)
+        self._registration = Registration(
+            self.client, election.service, _format_entry_name(machine), self._endpoint.address
+        )
         self.client.on_session_end.append(self._on_session_expired)
 
     def _on_election_won(self, _: int) -> None:
@@ -154,7 +156,7 @@ class LeaderElection:
         for name in directory.strip("/").split("/"):
             above += f"/{name}"
             cell.make(f"{above}/")
-        cell.make(directory_of(service))
+        cell.make(format_service_directory(service))
 
     def join_election(
         self, owner: Owner, endpoint: Endpoint, on_elected: Callable[[], object], on_deposed: Callable[[], object]
@@ -174,11 +176,11 @@ class LeaderElection:
         if isinstance(leader, Candidacy):
             self.vacancy.review(works=leader.can_lead(network))
 
-    def candidates(self) -> list[str]:
+    def list_candidates(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [machine for machine, candidacy in self._latest.items() if candidacy.address]
 
-    def absent(self) -> list[str]:
+    def list_absent(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         nodes = self._cell.most_advanced.state.tree.nodes
         return [
@@ -187,11 +189,11 @@ class LeaderElection:
             if candidacy.address and candidacy.candidate.path not in nodes
         ]
 
-    def addresses(self) -> list[str]:
+    def list_addresses(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [candidacy.address for candidacy in self._latest.values() if candidacy.address and candidacy.is_leader]
 
-    def directory_on(self, machine: Machine) -> LeaderDirectory:
+    def create_directory(self, machine: Machine) -> LeaderDirectory:
         """Return the lookup object through which the processes of ``machine`` learn the leader's address."""
         resolver = self._cell.agent(machine).resolver
         if not self._cell.started:
@@ -206,7 +208,7 @@ class LeaderElection:
         path = cell.make_ephemeral(client.session, f"{self.directory}candidate-", b"", sequential=True)
         if not self._candidacies:
             if self._starts_ready:
-                entry = f"{directory_of(self.service)}{_entry_of(endpoint.machine)}"
+                entry = f"{format_service_directory(self.service)}{_format_entry_name(endpoint.machine)}"
                 cell.make_ephemeral(client.session, entry, endpoint.address.encode())
                 candidacy.preload_registration()
                 self._first_addresses = (endpoint.address,)
@@ -217,5 +219,5 @@ class LeaderElection:
         self._candidacies.append(candidacy)
 
 
-def _entry_of(machine: Machine) -> str:
+def _format_entry_name(machine: Machine) -> str:
     return machine.name.replace("/", ".")

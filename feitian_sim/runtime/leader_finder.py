@@ -68,6 +68,6 @@ class LeaderFinder:
         if self._on_move is not None:
             self._on_move(address)
 
-    def at_next_move(self, callback: Callable[[], object]) -> None:
+    def notify_on_leader_change(self, callback: Callable[[], object]) -> None:
         """Call ``callback()`` once, when another leader is reported."""
         self._waiting.append(self._endpoint.sim.mark_queued(callback))

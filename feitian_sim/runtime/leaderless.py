@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import Interval, lengths, merge_intervals
+from feitian_sim.kernel.measures.intervals import Interval, measure_lengths, merge_intervals
 from feitian_sim.kernel.measures.metric import Durations, Metric, Tables, list_failovers
 from feitian_sim.nuwa.facts import ServiceLeaderless
 from feitian_sim.replog.facts import LeaderAbsent, LeaderElected
@@ -44,7 +44,7 @@ class Leadership:
     def _measure(self, tables: Tables) -> Durations | None:
         intervals = self.list_intervals(tables)
         # The batched models hold no elections.
-        return lengths(intervals, tables) if intervals or tables.count(LeaderElected.kind) else None
+        return measure_lengths(intervals, tables) if intervals or tables.count(LeaderElected.kind) else None
 
     def create_metric(self) -> Metric:
         """Return the metric ``<system>.leaderless_s``."""

@@ -84,12 +84,12 @@ def weigh_delay(delay_s: float, time_s: float) -> float:
 
 
 def _weigh_congestion(run: MeasuredRun, latency_s: float) -> float:
-    return weigh_delay(_RETRANSMISSION_S if run.utilization(*LINKS) > SATURATED else _ERASURE_S, latency_s)
+    return weigh_delay(_RETRANSMISSION_S if run.get_utilization(*LINKS) > SATURATED else _ERASURE_S, latency_s)
 
 
 def _has_mostly_heartbeats(run: MeasuredRun) -> bool:
     heartbeat_bytes = _HEARTBEAT_BYTES_PER_S * run.scenario.cluster.server_count * run.duration_s
-    return len(run.scenario.cluster.zone_names) > 1 and run.value("hardware.cross_zone_bytes") < heartbeat_bytes
+    return len(run.scenario.cluster.zone_names) > 1 and run.get_value("hardware.cross_zone_bytes") < heartbeat_bytes
 
 
 def _has_zones_without_clients(run: MeasuredRun) -> bool:
@@ -108,14 +108,14 @@ GENERAL = (
         "*_latency_s.* *.latency_s.* *operations_per_s *.goodput_per_s "
         "kuafu.rpc_per_s nuwa.reads_per_s nuwa.writes_per_s",
         "real requests would be slower: the cores are busy, but simulated requests do not wait for them",
-        lambda run: run.utilization("cpu") > BUSY and run.utilization("proxy", "rpc_server") > BUSY / 2,
-        factor=lambda run, _: 1 + run.utilization("proxy", "rpc_server"),
+        lambda run: run.get_utilization("cpu") > BUSY and run.get_utilization("proxy", "rpc_server") > BUSY / 2,
+        factor=lambda run, _: 1 + run.get_utilization("proxy", "rpc_server"),
     ),
     Limitation(
         "cpu-costs",
         "*operations_per_s *.goodput_per_s nuwa.reads_per_s nuwa.writes_per_s rds.transactions_per_s",
         "this rate rests on assumed CPU costs of requests, which vary widely: measure your own",
-        lambda run: run.utilization("proxy", "nuwa_apply", "ots_worker", "rds_vcpu") > SATURATED,
+        lambda run: run.get_utilization("proxy", "nuwa_apply", "ots_worker", "rds_vcpu") > SATURATED,
         factor=3,
     ),
     Limitation(
@@ -123,7 +123,9 @@ GENERAL = (
         "*latency_s.p99* *latency_s.max",
         "the slowest requests would really take longer: a saturated link loses packets and a saturated SSD pauses, "
         "which is not simulated",
-        lambda run: run.utilization(*LINKS) > SATURATED or (run.utilization("disk") > SATURATED and run.has_only_ssds),
+        lambda run: (
+            run.get_utilization(*LINKS) > SATURATED or (run.get_utilization("disk") > SATURATED and run.has_only_ssds)
+        ),
         factor=_weigh_congestion,
     ),
     Limitation(

@@ -32,7 +32,7 @@ class ScenarioProblems(ScenarioError):
 
     def __init__(self, problems: Iterable[Problem], unchecked: tuple[Problem, ...] = ()) -> None:
         self.unchecked = unchecked
-        self.problems: tuple[Problem, ...] = in_order(problems)
+        self.problems: tuple[Problem, ...] = sort_problems(problems)
         super().__init__("\n".join(str(problem) for problem in self.problems))
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -45,7 +45,7 @@ class SourceMap(Protocol):
     data: Any
     values: dict[KeyPath, Position]
 
-    def value(self, path: KeyPath) -> Position:
+    def locate_value(self, path: KeyPath) -> Position:
         """The position of the value at ``path``."""
 
 
@@ -68,16 +68,16 @@ class LintContext(Protocol):
     def duration(self) -> int:
         """The duration of a run, in nanoseconds."""
 
-    def config(self, model: type[_Config]) -> _Config | None:
+    def find_config(self, model: type[_Config]) -> _Config | None:
         """The section of this type; None if the scenario has none."""
 
-    def sections(self) -> Mapping[str, Any]:
+    def get_sections(self) -> Mapping[str, Any]:
         """The sections of subsystems that are present and have no errors, by name."""
 
-    def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
+    def list_models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
         """Yield every pydantic model in the scenario, at any depth, with its key path."""
 
-    def items(self, section: str) -> list[tuple[KeyPath, Any]]:
+    def list_items(self, section: str) -> list[tuple[KeyPath, Any]]:
         """The items of a list section, such as ``load``, each with its key path."""
 
     def is_valid(self, *paths: KeyPath) -> bool:
@@ -98,10 +98,10 @@ class LintContext(Protocol):
     def is_overridden(self, component: str, method: str) -> bool:
         """Return whether the trusted class at ``components.<component>`` overrides ``method``."""
 
-    def data_file(self, name: str) -> Path:
+    def resolve_data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError if it is missing."""
 
-    def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
+    def create_problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
         """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
 
 
@@ -109,7 +109,7 @@ class LintContext(Protocol):
 LintRule = Callable[[LintContext], Iterable[Problem]]
 
 
-def in_order(problems: Iterable[Problem]) -> tuple[Problem, ...]:
+def sort_problems(problems: Iterable[Problem]) -> tuple[Problem, ...]:
     """Return the problems sorted by position, without duplicates."""
     return tuple(sorted(set(problems)))
 
@@ -138,7 +138,7 @@ def _normalize(name: str) -> str:
     return name.lower().replace("_", "-").replace(" ", "-")
 
 
-def suggestion(name: str, candidates: Iterable[str]) -> str:
+def format_suggestion(name: str, candidates: Iterable[str]) -> str:
     """Return the hint ``; did you mean 'x'? (allowed: ...)``, leaving out the parts that are empty."""
     names = sorted(set(candidates))
     near = find_nearest(name, names)

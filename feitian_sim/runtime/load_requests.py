@@ -13,10 +13,10 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import Columns, among, blocks, peek, row_count, select
-from feitian_sim.kernel.measures.intervals import longest_pause
-from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.kernel.measures.request_latency import collect_in_flight_drops, loads_of
+from feitian_sim.kernel.measures.columns import Columns, count_rows, is_among, peek, select, split_into_blocks
+from feitian_sim.kernel.measures.intervals import measure_longest_pause
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, select_rows
+from feitian_sim.kernel.measures.request_latency import collect_in_flight_drops, read_load_names
 from feitian_sim.kernel.measures.shortfall import mark_shortened
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
@@ -79,14 +79,14 @@ class LoadRequests:
                 keep &= ~np.fromiter(map(is_setup, peek(columns, "load"), peek(columns, op)), np.bool_, len(keep))
             return select(columns, keep)
 
-        ended = select_user_requests(tables.settled(kind), op_column)
-        unfinished = select_user_requests(tables.settled("run.unfinished", ends_as=kind), "what")
-        if not row_count(ended) + row_count(unfinished):
+        ended = select_user_requests(tables.select_after_warmup(kind), op_column)
+        unfinished = select_user_requests(tables.select_after_warmup("run.unfinished", ends_as=kind), "what")
+        if not count_rows(ended) + count_rows(unfinished):
             return None
         dropped: Mapping[str, Column] = {}
         if tables.count("workloads.dropped"):
             loads = tuple(load for part in (ended, unfinished) if part for load in dict.fromkeys(peek(part, "load")))
-            dropped = tables.settled("workloads.dropped", load=loads)
+            dropped = tables.select_after_warmup("workloads.dropped", load=loads)
 
         def join(*sources: object) -> Column:
             """Join the ended, unfinished and dropped requests. Each source is the name of a column, or values."""
@@ -94,7 +94,7 @@ class LoadRequests:
                 [
                     peek(part, source)
                     if isinstance(source, str)
-                    else np.broadcast_to(np.asarray(source), row_count(part))
+                    else np.broadcast_to(np.asarray(source), count_rows(part))
                     for part, source in zip((ended, unfinished, dropped), sources, strict=True)
                     if part
                 ]
@@ -102,7 +102,7 @@ class LoadRequests:
 
         errors = dict.fromkeys(peek(ended, "error")) if ended else {}
         failures = [code for code in errors if code != "" and is_failure(code)]
-        failed = join(among(peek(ended, "error"), failures) if ended else False, False, True)
+        failed = join(is_among(peek(ended, "error"), failures) if ended else False, False, True)
         load, op = _compress(join("load", "load", "load")), _compress(join(op_column, "what", [""]))
         labels = Columns(("load", "op"), lambda name: load() if name == "load" else op(), len(failed))
         start_s, end_s = join("start_s", "start_s", "time_s"), join("time_s", tables.duration_s, "time_s")
@@ -123,19 +123,19 @@ class LoadRequests:
         bins: dict[int, Mapping[str, Column]] = {}
         for columns in map(tables.columns, kinds):
             if "ok" in columns or "error" in columns:
-                ended = select(columns, loads_of(columns) == load)
+                ended = select(columns, read_load_names(columns) == load)
                 failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
                 failed = _without_answers(tables, ended, failed)
                 parts.append(_broadcast_columns(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
                 ops.append(partial(_read_ops, ended))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
-        if dropped := rows(collect_in_flight_drops(tables), load=load):
+        if dropped := select_rows(collect_in_flight_drops(tables), load=load):
             parts.append(_broadcast_columns(dropped["time_s"], dropped["time_s"], True, False))
             ops.append(partial(np.full, len(parts[-1][0]), "", dtype=object))
             if "spread_s" in dropped:
                 bins[len(parts) - 1] = {**dropped, "simulated": dropped["weight"]}
-        if unfinished := rows(tables.columns("run.unfinished"), load=load):
+        if unfinished := select_rows(tables.columns("run.unfinished"), load=load):
             own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
             parts.append(
                 _broadcast_columns(
@@ -161,24 +161,26 @@ class LoadRequests:
         )
         return replace(found, weight=weight, simulated=simulated, spread_s=spread_s)
 
-    def weights(self, chosen: Column) -> Column:
+    def select_weights(self, chosen: Column) -> Column:
         """Return the number of requests that each row in the mask ``chosen`` stands for."""
         return np.broadcast_to(np.int64(1), int(np.sum(chosen))) if self.weight is None else self.weight[chosen]
 
     def count(self, chosen: Column) -> int:
         """Return the number of requests that the rows in the mask ``chosen`` stand for."""
-        return int(np.sum(self.weights(chosen)))
+        return int(np.sum(self.select_weights(chosen)))
 
     def mark_rejections(self, answers: Collection[str] = ("",)) -> LoadRequests:
         """Return these requests with every error as ``rejected``, but for ``answers`` and the loads' regular answers."""
-        rejected = self.where("error", lambda errors: _without_answers(self.tables, self.facts, ~among(errors, answers)))
+        rejected = self.mask_where(
+            "error", lambda errors: _without_answers(self.tables, self.facts, ~is_among(errors, answers))
+        )
         return replace(self, rejected=rejected)
 
     def count_rejections_as_failures(self) -> LoadRequests:
         """Return these requests as the table of loads shows them."""
         return self if self.rejected is None else replace(self, failed=self.failed | self.rejected)
 
-    def of_load(self, load: str) -> LoadRequests:
+    def select_load(self, load: str) -> LoadRequests:
         """Return the requests of one load, without their facts."""
         own, names = self.load == load, ("start_s", "end_s", "failed", "in_flight")
         columns: dict[str, Any] = {name: _apply_mask(getattr(self, name), own) for name in names}
@@ -199,7 +201,7 @@ class LoadRequests:
     def compute_durations_s(self, chosen: Column) -> Floats:
         """Return the time from start to end of the requests in the mask ``chosen``."""
         lasted_s, filled = np.empty(np.count_nonzero(chosen)), 0
-        for block in blocks(len(chosen)):
+        for block in split_into_blocks(len(chosen)):
             part = (self.end_s[block] - self.start_s[block])[chosen[block]]
             lasted_s[filled : filled + len(part)] = part
             filled += len(part)
@@ -216,16 +218,16 @@ class LoadRequests:
         answered: Column = ~self.failed & ~self.in_flight
         return answered
 
-    def where(self, column: str, condition: Callable[[Column], Column]) -> Column:
+    def mask_where(self, column: str, condition: Callable[[Column], Column]) -> Column:
         """Return a mask of the ended requests whose fact satisfies ``condition`` on ``column``."""
         chosen = np.zeros(len(self.start_s), dtype=np.bool_)
         if self.facts:
-            chosen[: row_count(self.facts)] = condition(peek(self.facts, column))
+            chosen[: count_rows(self.facts)] = condition(peek(self.facts, column))
         return chosen
 
     def mask_successes(self) -> Column:
         """Whether each request ended without any error."""
-        return self.where("error", lambda errors: errors == "")
+        return self.mask_where("error", lambda errors: errors == "")
 
     def with_op(self, op: str) -> Column:
         """Return a mask of the requests whose operation is ``op``.
@@ -257,7 +259,7 @@ class LoadRequests:
             overdue[same & late] = self.compute_durations_s(same & late) > _OVERDUE_FACTOR * usual_s
         return overdue
 
-    def latency(self, chosen: Column) -> Durations | None:
+    def measure_latency(self, chosen: Column) -> Durations | None:
         """Return the latencies of the ``chosen`` requests, or None if no request is chosen.
 
         Failed requests count as in :meth:`Durations.with_failures`.
@@ -266,18 +268,18 @@ class LoadRequests:
             return None
         ended = self.compute_durations_s(chosen & self.answered)
         failed, in_flight = chosen & self.failed, chosen & self.in_flight
-        complete = self.tables.column("run.load_complete", "load").astype(str)
+        complete = self.tables.read_column("run.load_complete", "load").astype(str)
         # As in Tables.durations: where none has ended, the requests of a running load may never end either.
         is_recurring = ~np.isin(self.load[in_flight].astype(str), complete) & (len(ended) > 0)
         waiting = self.compute_durations_s(in_flight)
         closed_count = int(np.sum(is_recurring & self.tables.are_closed(self.load[in_flight])))
-        found = Durations(ended, waiting[~is_recurring], waiting[is_recurring], closed_count=closed_count)
-        found = mark_shortened(found, self.tables, self.end_s[chosen & self.answered])
-        return found.repeat(self.weights(chosen & self.answered)).with_failures(
-            self.compute_durations_s(failed), self.weights(failed)
+        durations = Durations(ended, waiting[~is_recurring], waiting[is_recurring], closed_count=closed_count)
+        durations = mark_shortened(durations, self.tables, self.end_s[chosen & self.answered])
+        return durations.repeat(self.select_weights(chosen & self.answered)).with_failures(
+            self.compute_durations_s(failed), self.select_weights(failed)
         )
 
-    def availability(self) -> float | None:
+    def measure_availability(self) -> float | None:
         """Return the share of time in which a workload's latest request was an answered one, over all workloads.
 
         This is user-uptime (Hauer et al., "Meaningful Availability", NSDI 2020). Unlike a share of requests, it does not
@@ -303,7 +305,7 @@ class LoadRequests:
             return 0.0 if bad.any() else None
         return max(0.0, 1 - down_s / total_s)
 
-    def longest_pause_s(self) -> float:
+    def measure_longest_pause_s(self) -> float:
         """Return the longest time that a workload had requests outstanding without receiving any answer."""
         return max(
             (pause_s for pause_s in map(self._pause_s, self._mask_each_load()) if pause_s is not None), default=0.0
@@ -313,7 +315,7 @@ class LoadRequests:
         served_s, end_s = self.end_s[load & self.answered], self.end_s[load]
         served_s.sort()
         end_s[self.in_flight[load]] = np.inf
-        return longest_pause(served_s, _apply_mask(self.start_s, load), end_s, self.failed[load], self.tables)
+        return measure_longest_pause(served_s, _apply_mask(self.start_s, load), end_s, self.failed[load], self.tables)
 
     def _mask_each_load(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
@@ -321,22 +323,22 @@ class LoadRequests:
 
 def _read_ops(ended: Mapping[str, Column]) -> Column:
     """Return the operation of each request that ended."""
-    return peek(ended, "op") if "op" in ended else np.full(row_count(ended), _ANY_OP, dtype=object)
+    return peek(ended, "op") if "op" in ended else np.full(count_rows(ended), _ANY_OP, dtype=object)
 
 
 def _read_open_ops(tables: Tables, unfinished: Mapping[str, Column]) -> Column:
     """Return the operation of each open request, under the name that it would have had after its end."""
     kinds = unfinished["ends_as"]
     without_op = [kind for kind in dict.fromkeys(kinds) if tables.columns(kind) and "op" not in tables.columns(kind)]
-    return np.repeat(np.where(among(kinds, without_op), _ANY_OP, unfinished["what"]), unfinished["count"])
+    return np.repeat(np.where(is_among(kinds, without_op), _ANY_OP, unfinished["what"]), unfinished["count"])
 
 
 def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column) -> Column:
     """Clear the mask ``failed`` for the requests in ``ended`` whose error is a regular answer to their load."""
     answers = tables.columns("workloads.regular_answer")
     for load in dict.fromkeys(answers["load"]) if answers and "error" in ended else ():
-        errors = list(dict.fromkeys(rows(answers, load=load)["error"]))
-        failed = failed & ~((loads_of(ended) == load) & among(peek(ended, "error"), errors))
+        errors = list(dict.fromkeys(select_rows(answers, load=load)["error"]))
+        failed = failed & ~((read_load_names(ended) == load) & is_among(peek(ended, "error"), errors))
     return failed
 
 

@@ -29,7 +29,7 @@ class MeasuredRun:
     #: Returns the names of the machines that have a role, such as ``pangu.master``.
     list_machines: Callable[[str], Sequence[str]] = lambda role: ()
 
-    def config(self, model: type[_Config]) -> _Config:
+    def get_config(self, model: type[_Config]) -> _Config:
         """Return the scenario's section of this type, or its defaults if the scenario has none."""
         return next((section for section in vars(self.scenario).values() if type(section) is model), None) or model()
 
@@ -42,13 +42,13 @@ class MeasuredRun:
         totals: dict[str, float] = self.tables.lookup(Metered.kind, "meter", "total")
         return totals
 
-    def value(self, name: str) -> float:
+    def get_value(self, name: str) -> float:
         """Return the value of a metric, or 0 if the run has not measured it."""
         return self.values.get(name, 0.0)
 
-    def utilization(self, *resource_types: str) -> float:
+    def get_utilization(self, *resource_types: str) -> float:
         """Return the mean utilisation, in [0, 1], of the busiest resource of these types."""
-        return max(self.value(f"hardware.busiest_{name}_ratio") for name in resource_types)
+        return max(self.get_value(f"hardware.busiest_{name}_ratio") for name in resource_types)
 
     @property
     def duration_s(self) -> float:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from feitian_sim.hardware import Machine
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.nuwa.client import NuwaClient
-from feitian_sim.nuwa.discovery import Registration, directory_of
+from feitian_sim.nuwa.discovery import Registration, format_service_directory
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.server_process import ServerProcess
 
@@ -26,7 +26,7 @@ class NamedServers:
         self._sessions: dict[ServerProcess, NuwaClient] = {}
         # The servers that have been registered since before time 0, by their names in the list.
         self._first: dict[str, str] = {}
-        nuwa.make(directory_of(service))
+        nuwa.make(format_service_directory(service))
         nuwa.named[service] = self
 
     def add(self, process: ServerProcess) -> None:
@@ -45,7 +45,9 @@ class NamedServers:
             client.open(Registration(client, self._service, entry, process.address).register)
             return
         self._nuwa.preload_session(client)
-        self._nuwa.make_ephemeral(client.session, directory_of(self._service) + entry, process.address.encode())
+        self._nuwa.make_ephemeral(
+            client.session, format_service_directory(self._service) + entry, process.address.encode()
+        )
         self._first[entry] = process.address
 
     def withdraw(self, process: ServerProcess) -> None:
@@ -59,19 +61,19 @@ class NamedServers:
         if process not in self._sessions:
             self._register(process)
 
-    def candidates(self) -> list[str]:
+    def list_candidates(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [process.machine.name for process in self._sessions if process.alive]
 
-    def absent(self) -> list[str]:
+    def list_absent(self) -> list[str]:
         """Return an empty list: this service has no election from which a candidate could be absent."""
         return []
 
-    def addresses(self) -> list[str]:
+    def list_addresses(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [process.address for process in self._sessions if process.alive]
 
-    def resolver(self, machine: Machine) -> NameResolver:
+    def prepare_resolver(self, machine: Machine) -> NameResolver:
         """Return a machine's name resolver, preloaded with the servers' addresses if the run has not started."""
         resolver = self._nuwa.agent(machine).resolver
         if not self._nuwa.started:

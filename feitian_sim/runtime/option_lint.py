@@ -32,7 +32,7 @@ class Rule(Generic[_Context]):
     reason: str
 
 
-def ineffective_keys(
+def check_ineffective_keys(
     scenario: LintContext,
     rules: Sequence[Rule[_Context]],
     context: _Context,
@@ -42,13 +42,13 @@ def ineffective_keys(
 
     ``more`` lists additional models to check, which the scenario holds as plain data.
     """
-    for path, model in (*scenario.models(), *more):
+    for path, model in (*scenario.list_models(), *more):
         bases = type(model).__mro__
         names = {*bases, *(f"{base.__module__}:{base.__name__}" for base in bases)}
         for rule in rules:
             if rule.model in names and rule.applies(model, context):
                 for changed in [(*path, *below) for key in rule.keys.split() for below in find_changed_keys(model, key)]:
-                    yield scenario.problem(changed, f"{format_key_path(changed)} has no effect {rule.reason}")
+                    yield scenario.create_problem(changed, f"{format_key_path(changed)} has no effect {rule.reason}")
 
 
 def find_changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
@@ -70,7 +70,7 @@ def find_changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
         yield from _find_differences(path, value, parse_default(type(model), name))
 
 
-def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
+def walk_models(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
     """Yield every pydantic model in ``value``, including ``value`` itself, with its key path."""
     if isinstance(value, BaseModel):
         yield path, value
@@ -78,13 +78,13 @@ def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Base
             inner = getattr(value, name)
             # Most values are scalars, and the tests for abstract classes are slow.
             if inner is not None and not isinstance(inner, (int, float, str)):
-                yield from models_in(inner, (*path, field.alias or name))
+                yield from walk_models(inner, (*path, field.alias or name))
     elif isinstance(value, tuple):
         for index, item in enumerate(value):
-            yield from models_in(item, (*path, index))
+            yield from walk_models(item, (*path, index))
     elif isinstance(value, Mapping):
         for key, item in value.items():
-            yield from models_in(item, (*path, key))
+            yield from walk_models(item, (*path, key))
 
 
 def _find_differences(path: KeyPath, value: object, default: object) -> Iterator[KeyPath]:

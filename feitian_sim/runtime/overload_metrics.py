@@ -12,13 +12,22 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import peek
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Floats, Metric, Tables, ratio, rows
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Durations,
+    Floats,
+    Metric,
+    Tables,
+    compute_ratio,
+    select_rows,
+)
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.kernel.measures.request_latency import (
+    compute_per_active_s,
+    compute_per_period_s,
     find_active_periods,
     find_load_periods,
-    per_active_s,
-    per_s_of,
     sum_within,
 )
 from feitian_sim.runtime.load_requests import Collector, LoadRequests
@@ -47,7 +56,7 @@ class Recovery:
     late_per_s: float
 
 
-def recovery_of(requests: LoadRequests) -> Recovery | None:
+def measure_recovery(requests: LoadRequests) -> Recovery | None:
     """Measure the recovery of one load; None without a trigger, or unless the load ran both before and after it.
 
     The deficit is 90 % of the answers expected since the end of the trigger, less those received. Goodput has recovered
@@ -56,7 +65,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     closed load, whose arrivals slow down with the service, expects its earlier rate.
     """
     tables, load = requests.tables, str(requests.load[0])
-    trigger = rows(tables.columns(_TRIGGER), load=load)
+    trigger = select_rows(tables.columns(_TRIGGER), load=load)
     if not trigger or not len(trigger["load"]):
         return None
     settled_s, from_s, until_s = (float(trigger[name][0]) for name in ("baseline_s", "from_s", "until_s"))
@@ -65,17 +74,17 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     baseline = requests.count(before & answered)
     is_complete = tables.count("run.load_complete", load=load) > 0
     last_s = float(np.max(start_s)) if is_complete else tables.duration_s
-    last_s = float(np.min(rows(tables.columns("workloads.stopping"), load=load).get("from_s", ()), initial=last_s))
+    last_s = float(np.min(select_rows(tables.columns("workloads.stopping"), load=load).get("from_s", ()), initial=last_s))
     if baseline < _MIN_BASELINE or last_s <= until_s:
         return None
     grid_s = until_s + (last_s - until_s) * _GRID
     if requests.weight is not None:
         # Histograms are exact only at the ends of their intervals.
-        edges_s = tables.column("pangu.operation_bin", "time_s")
+        edges_s = tables.read_column("pangu.operation_bin", "time_s")
         grid_s = np.unique(np.append(np.clip(edges_s, until_s, last_s), until_s))
 
     def count_cumulatively(times_s: Floats, chosen: Column) -> Floats:
-        counts, _ = np.histogram(times_s[chosen], grid_s, weights=requests.weights(chosen))
+        counts, _ = np.histogram(times_s[chosen], grid_s, weights=requests.select_weights(chosen))
         return np.append(0.0, np.cumsum(counts))
 
     before_per_s = baseline / (from_s - max(settled_s, float(np.min(start_s - requests.spread_s))))
@@ -83,7 +92,9 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
         # Less two standard errors, if the baseline is so short that they exceed the margin.
         expected = min(_RECOVERED, 1 - 2 / np.sqrt(baseline)) * before_per_s * (grid_s - until_s)
     else:
-        usual = Durations(requests.compute_durations_s(before & answered)).repeat(requests.weights(before & answered))
+        usual = Durations(requests.compute_durations_s(before & answered)).repeat(
+            requests.select_weights(before & answered)
+        )
         due_s = np.minimum(end_s, start_s + usual.quantile(0.99))
         expected = _RECOVERED * baseline / requests.count(before) * count_cumulatively(due_s, due_s > until_s)
     served = count_cumulatively(end_s, answered)
@@ -97,69 +108,69 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
 
 def trigger_times_s(tables: Tables) -> list[float]:
     """The start and end of the run's trigger, at which histograms must be divided; empty without one."""
-    return [float(time_s) for name in ("from_s", "until_s") for time_s in tables.column(_TRIGGER, name)[:1]]
+    return [float(time_s) for name in ("from_s", "until_s") for time_s in tables.read_column(_TRIGGER, name)[:1]]
 
 
-def _recovery_s(kind: str, collect: Collector | None, tables: Tables) -> float | None:
+def _measure_recovery_s(kind: str, collect: Collector | None, tables: Tables) -> float | None:
     if not (cuts_s := trigger_times_s(tables)):
         return None
     whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
     ended = whole_run.columns(kind)
     loads = [load for load in dict.fromkeys(peek(ended, "load")) if load] if ended else []
-    if collect is not None and (of_all := collect(whole_run)) is not None:
-        requests = (of_all.of_load(load) if load in of_all.load else None for load in loads)
+    if collect is not None and (all_requests := collect(whole_run)) is not None:
+        requests = (all_requests.select_load(load) if load in all_requests.load else None for load in loads)
     else:
         requests = (LoadRequests.of_any_kind(whole_run, load, [kind]) for load in loads)
-    found = [recovery for own in requests if own is not None and (recovery := recovery_of(own))]
-    if not found:
+    recoveries = [recovery for own in requests if own is not None and (recovery := measure_recovery(own))]
+    if not recoveries:
         return None
-    longest_s = max(recovery.after_s for recovery in found)
-    return longest_s if all(recovery.has_recovered for recovery in found) else AtLeast(longest_s)
+    longest_s = max(recovery.after_s for recovery in recoveries)
+    return longest_s if all(recovery.has_recovered for recovery in recoveries) else AtLeast(longest_s)
 
 
-def _goodput_per_s(kind: str, collect: Collector | None, tables: Tables) -> float | None:
+def _measure_goodput_per_s(kind: str, collect: Collector | None, tables: Tables) -> float | None:
     if collect is not None:
         if (requests := collect(tables)) is None:
             return None
         answered = requests.count(requests.answered)
         del requests
     else:
-        ended = with_bins(tables).settled(kind)
+        ended = with_bins(tables).select_after_warmup(kind)
         if not ended or not (of_loads := peek(ended, "load") != "").any():
             return None
-        answered = int(np.sum(weights(ended), where=of_loads & (peek(ended, "error") == "")))
-    return per_active_s(tables, kind, answered, collect)
+        answered = int(np.sum(get_weights(ended), where=of_loads & (peek(ended, "error") == "")))
+    return compute_per_active_s(tables, kind, answered, collect)
 
 
-def overload_metrics(service: str, title: str, kind: str, collect: Collector | None = None) -> tuple[Metric, ...]:
+def create_overload_metrics(service: str, title: str, kind: str, collect: Collector | None = None) -> tuple[Metric, ...]:
     """The overload metrics of ``service``, whose requests end with facts of ``kind`` with a ``load`` and an ``error``.
 
     ``title``: its name in labels. ``collect``: its ``Subsystem.requests``, if it has one; otherwise every error counts as
     a failure.
     """
 
-    def growth(tables: Tables, column: str) -> float | None:
-        samples = rows(tables.columns(_TOTALS), service=service)
+    def measure_growth(tables: Tables, column: str) -> float | None:
+        samples = select_rows(tables.columns(_TOTALS), service=service)
         if samples and len(samples[column]) and samples["time_s"][0] > tables.warmup_s:
             # A service has no samples until its first use, so its totals were 0 at the end of the warm-up.
             return float(samples[column][-1])
-        return tables.growth(_TOTALS, column, service=service)
+        return tables.measure_growth(_TOTALS, column, service=service)
 
-    def attempts(tables: Tables) -> float | None:
-        operations, retries = (growth(tables, name) or 0.0 for name in ("operations", "retries"))
-        return ratio(operations + retries, operations)
+    def measure_attempts(tables: Tables) -> float | None:
+        operations, retries = (measure_growth(tables, name) or 0.0 for name in ("operations", "retries"))
+        return compute_ratio(operations + retries, operations)
 
-    def per_s(column: str, tables: Tables) -> float | None:
-        grown = growth(tables, column)
+    def measure_per_s(column: str, tables: Tables) -> float | None:
+        grown = measure_growth(tables, column)
         if not grown:
             return grown
-        samples = rows(tables.columns(_TOTALS), service=service)
+        samples = select_rows(tables.columns(_TOTALS), service=service)
         grew = np.diff(samples[column], prepend=0), np.append(0.0, samples["time_s"][:-1]), samples["time_s"]
         periods = find_active_periods(tables, kind, collect)
         if sum_within(periods, *grew) < grown:
             # Other services called it while its own loads were idle.
             periods = find_load_periods(tables)
-        return per_s_of(periods, min(grown, sum_within(periods, *grew)))
+        return compute_per_period_s(periods, min(grown, sum_within(periods, *grew)))
 
     return (
         Metric(
@@ -169,7 +180,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             f"({kind}), in which a load was between its first request and its last, or the end of the run if it is "
             "not complete. "
             "Retries, failures and late answers do not count.",
-            partial(_goodput_per_s, kind, collect),
+            partial(_measure_goodput_per_s, kind, collect),
             label=f"{title} goodput",
             category="rate",
             better="higher",
@@ -179,7 +190,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             "",
             f"Attempts for each operation of all clients of {title}, those of other services included, after the "
             f"warm-up ({_TOTALS}): 1 without retries. Going to another server after a failure or rejection is a retry.",
-            attempts,
+            measure_attempts,
             label=f"{title} attempts per request",
             category="level",
             better="lower",
@@ -189,7 +200,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             "1/s",
             f"Wasted work: calls that servers of {title} executed and answered after the caller had timed out, cancelled "
             f"or died, per second of the same time as goodput ({_TOTALS}).",
-            partial(per_s, "abandoned"),
+            partial(measure_per_s, "abandoned"),
             label=f"{title} work for callers that gave up",
             category="rate",
             better="lower",
@@ -199,7 +210,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             "1/s",
             f"Calls that servers of {title} rejected for overload, or dropped as expired, without executing them, per "
             f"second of the same time as goodput ({_TOTALS}).",
-            partial(per_s, "shed"),
+            partial(measure_per_s, "shed"),
             label=f"{title} requests shed",
             category="rate",
         ),
@@ -209,7 +220,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             f"Time from the end of the trigger ({_TRIGGER}: faults and surges of load) until the goodput of every load "
             f"stays above 90 % of what it was before, for open loads relative to their arrivals ({kind}). A lower bound "
             "if it never recovered.",
-            partial(_recovery_s, kind, collect),
+            partial(_measure_recovery_s, kind, collect),
             label=f"{title} goodput recovery time",
             category="duration",
             better="lower",

@@ -22,7 +22,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 class ObservedLeader(Protocol):
     """The simulator's ground-truth view of the leader, used for the state at time 0 and elided heartbeats."""
 
-    def epoch(self) -> int:
+    def get_epoch(self) -> int:
         """Return the leader's epoch, or 0 if there is no leader."""
         ...
 
@@ -30,7 +30,7 @@ class ObservedLeader(Protocol):
         """Whether the current leader has this address and this epoch."""
         ...
 
-    def zone_latency_ns(self, machine: Machine) -> int:
+    def get_zone_latency_ns(self, machine: Machine) -> int:
         """The latency between the zones of a machine and of the leader."""
         ...
 
@@ -38,7 +38,7 @@ class ObservedLeader(Protocol):
 class Worker(Protocol):
     """A worker server's messages to the leader, and its handling of the replies."""
 
-    def hello(self) -> object:
+    def build_hello(self) -> object:
         """The message that registers the server, with all that a new leader must know."""
         ...
 
@@ -87,10 +87,10 @@ class WorkerRegistration:
 
     def start(self) -> None:
         """Register, if a leader is known."""
-        epoch = self._leader.epoch()
+        epoch = self._leader.get_epoch()
         if epoch and not self._process.machine.sim.now:
             self.known_to = epoch
-            self._process.endpoint.know(self.finder.address)
+            self._process.endpoint.preload_connection(self.finder.address)
             self._heartbeats.on_acknowledged(self)
         elif self.finder.address:
             self.register()
@@ -110,7 +110,7 @@ class WorkerRegistration:
         if not self._is_registering:
             self._is_registering = True
             self._mark_unregistered()
-            self.report(self._worker.hello())
+            self.report(self._worker.build_hello())
 
     def report(self, message: object, on_lost: Callable[[], object] = lambda: None) -> None:
         """Send a report to the leader, and handle the reply like a registration reply.
@@ -146,9 +146,9 @@ class WorkerRegistration:
         """Whether this incarnation is alive."""
         return self._owner.alive
 
-    def later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
+    def call_later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
         """Start a timer that is cancelled when the process dies."""
-        return self._owner.timer(delay_ns, callback, *args)
+        return self._owner.start_timer(delay_ns, callback, *args)
 
     def beat(self) -> None:
         """Send one explicit heartbeat, or register instead if the server is not registered with a leader."""
@@ -180,9 +180,9 @@ class WorkerRegistration:
         self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)
         self.on_elide(elided)
 
-    def zone_latency_ns(self) -> int:
+    def get_zone_latency_ns(self) -> int:
         """The latency between the zones of this worker and of the leader."""
-        return self._leader.zone_latency_ns(self._process.machine)
+        return self._leader.get_zone_latency_ns(self._process.machine)
 
     def reaches_leader(self) -> bool:
         """Whether the leader knows this incarnation and a heartbeat would certainly reach it."""

@@ -7,7 +7,7 @@ from typing import Annotated, Any, TypeVar
 from pydantic import Field, StringConstraints
 
 from feitian_sim.hardware.release import Release
-from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.settings.merge import merge
 
@@ -22,23 +22,23 @@ class ReleaseConfig(StrictModel):
     module: str = Field(description="The subsystem whose processes it brings (pangu).")
     version: Version = Field(description="Its version: numbers with dots, in quotes ('1.10', newer than '1.9').")
     size: Annotated[Size, Acts.COST] = Field(
-        default=written("400MB"),
+        default=mark_as_text("400MB"),
         gt=0,
         description="Size of its package, in size units; default 400MB. Source: that of a worker's binary in Fuxi, VLDB "
         "2014 sec. 5.2.",
     )
     start: Annotated[Duration, Acts.COST, Recovery.INDEPENDENT] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Time from the start of a process until it runs, in time units; default 0s. Source: set by the "
         "experiment; recovery from disks and registration come after it.",
     )
     memory: Size = Field(
-        default=written("0B"),
+        default=mark_as_text("0B"),
         description="Additional memory that each process holds, in size units; default 0B. Source: set by the "
         "experiment.",
     )
     response_delay: Annotated[Duration, Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Delay added to each answer, in time units; default 0s. Source: set by the experiment.",
     )
     role: str = Field(

@@ -83,7 +83,7 @@ class AnswerLog(Protocol):
         """Store the answer to a request."""
         ...
 
-    def when_durable(self, then: Callable[[], object]) -> None:
+    def call_when_durable(self, then: Callable[[], object]) -> None:
         """Call ``then()`` when all writes so far are durable."""
         ...
 
@@ -163,7 +163,7 @@ class RequestTable:
         if self._log is None:
             send()
         else:
-            self._log.when_durable(send)
+            self._log.call_when_durable(send)
 
 
 def _send(call: IncomingCall, answer: object) -> None:

@@ -15,7 +15,7 @@ from feitian_sim.hardware import DataCenter, Machine
 class Roster(Protocol):
     """One process's view of the machines on which a role is not expected to run."""
 
-    def idle(self, role: str) -> Sequence[str]:
+    def list_idle_machines(self, role: str) -> Sequence[str]:
         """Return the machines where ``role`` is intentionally not running: out of service or not yet installed."""
         ...
 
@@ -26,7 +26,7 @@ class KnownRoster:
     def __init__(self, datacenter: DataCenter) -> None:
         self._machines = datacenter.machines
 
-    def idle(self, role: str) -> Sequence[str]:
+    def list_idle_machines(self, role: str) -> Sequence[str]:
         """See :class:`Roster`."""
         return [
             machine.name

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.columns import split_into_blocks
 from feitian_sim.kernel.measures.incident import Segment
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Floats
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -52,7 +52,7 @@ class WindowStats:
         """The errors as a share of the requests that ended or are overdue, as in ``ace.errors_ratio``."""
         return self.errors / max(1, self.succeeded + self.errors + self.overdue)
 
-    def latency(self, field: str) -> float | None:
+    def get_latency(self, field: str) -> float | None:
         """Return the latency statistic ``field``, wrapped in ``AtLeast`` if it is only a lower bound."""
         value: float | None = getattr(self, field)
         if value is None or field not in self.lower_bounds:
@@ -128,7 +128,7 @@ def _count_by_segment(requests: LoadRequests, segments: Sequence[Segment]) -> _S
     answers = np.zeros(slots)
     slot_of = np.empty(len(requests.start_s), dtype=np.min_scalar_type(slots))
     answered = requests.answered
-    for block in blocks(len(slot_of)):
+    for block in split_into_blocks(len(slot_of)):
         start_s = requests.start_s[block]
         end_s = requests.end_s[block]
         weights = np.ones(len(start_s)) if requests.weight is None else requests.weight[block]
@@ -182,17 +182,17 @@ def _has_backlog(requests: LoadRequests, chosen: Column) -> bool:
     sample = Durations(
         requests.compute_durations_s(answered), recurring=requests.compute_durations_s(chosen & requests.in_flight)
     )
-    return sample.repeat(requests.weights(answered)).has_backlog
+    return sample.repeat(requests.select_weights(answered)).has_backlog
 
 
 def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> WindowStats:
-    sample = requests.latency(chosen)
+    sample = requests.measure_latency(chosen)
     if not sample:
         return WindowStats(rate_per_s, succeeded=0, errors=0, open=0, p50_s=None, p99_s=None, max_s=None)
     values = {
         "p50_s": sample.quantile(0.5),
         "p99_s": sample.quantile(0.99),
-        "max_s": sample.longest(),
+        "max_s": sample.compute_max(),
     }
     waiting_s = requests.compute_durations_s(chosen & requests.in_flight)
     return WindowStats(

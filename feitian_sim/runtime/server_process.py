@@ -60,8 +60,8 @@ class ServerProcess:
         self.owner = owner
         for callback in self.on_death:
             owner.on_death(callback)
-        credential = self._identities.module(self._role, self.machine.name)
-        self.endpoint = self._kuafu.endpoint(owner, self.machine, self._port, credential)
+        credential = self._identities.issue_for_module(self._role, self.machine.name)
+        self.endpoint = self._kuafu.open_endpoint(owner, self.machine, self._port, credential)
         for message_class, handler, need, once in self._served:
             self.endpoint.serve(message_class, handler, need, once=once)
         for callback in self.on_start:
@@ -77,6 +77,6 @@ class ServerProcess:
         """Whether the process is paused."""
         return self.daemon.paused
 
-    def later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
+    def call_later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
         """A timer that is cancelled when the process dies."""
-        return self.owner.timer(delay_ns, callback, *args)
+        return self.owner.start_timer(delay_ns, callback, *args)

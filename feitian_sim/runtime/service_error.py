@@ -23,6 +23,6 @@ class ServiceError(SimulatedError):
         return f"{self.code}: {self.text}" if self.text else self.code
 
 
-def denial_code(error: CallError, otherwise: str) -> str:
+def choose_denial_code(error: CallError, otherwise: str) -> str:
     """Return ``CAPABILITY_EXPIRED`` if the guard denied a call for that reason, else the service's code ``otherwise``."""
     return CAPABILITY_EXPIRED if error.kind == "denied" and error.text == Reason.EXPIRED else otherwise

@@ -36,25 +36,25 @@ class SizeLimit:
         return f"at most {format_size(max(0, self.max_bytes))} is possible, because {self.reason}"
 
 
-def size_errors(scenario: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
+def list_size_errors(scenario: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
     """Yield an error for each size that always exceeds a limit, reporting the lowest limit of each key."""
     exceeded = [limit for limit in limits if limit.is_exceeded_at(_SMALLEST_DRAW)]
     for path in dict.fromkeys(limit.path for limit in exceeded):
         lowest = min((limit for limit in exceeded if limit.path == path), key=lambda limit: limit.max_bytes)
-        yield scenario.problem(path, f"{lowest.what} is too large: {lowest}")
+        yield scenario.create_problem(path, f"{lowest.what} is too large: {lowest}")
 
 
-def size_warnings(scenario: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
+def list_size_warnings(scenario: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
     """Yield a warning for each size that may exceed its limit because it is random or from a data file."""
     for limit in limits:
         if limit.size is None:
-            yield scenario.problem(limit.path, f"{limit.what} may be too large: {limit}")
+            yield scenario.create_problem(limit.path, f"{limit.what} may be too large: {limit}")
         elif isinstance(limit.size, Distribution) and limit.is_exceeded_at(1 - _WARNING_SHARE):
             share = 1 - limit.size.share_below(limit.max_bytes)
-            yield scenario.problem(limit.path, f"{limit.what} is too large in {share:.1%} of the draws: {limit}")
+            yield scenario.create_problem(limit.path, f"{limit.what} is too large in {share:.1%} of the draws: {limit}")
 
 
-def message_limit(
+def create_message_limit(
     scenario: LintContext, path: KeyPath, what: str, size: int | Distribution | None, header_bytes: int = 0
 ) -> SizeLimit:
     """Return the size limit for data that must fit into one message."""

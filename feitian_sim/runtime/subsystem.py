@@ -189,7 +189,7 @@ class ComponentKind:
         return f"{self.base.__module__}.{self.base.__name__}"
 
 
-def quorum_choice(subsystem: str) -> Choice:
+def create_quorum_choice(subsystem: str) -> Choice:
     """Return the choice of the quorum system of a subsystem's replicated log."""
     table, base = "feitian_sim.paxos.quorums:QUORUM_SYSTEMS", "feitian_sim.paxos.quorums:QuorumSystem"
     return Choice(f"{subsystem}.log.quorums", "quorum system", table, base, ("is_phase1_quorum", "is_phase2_quorum"))
@@ -226,7 +226,7 @@ class Subsystem:
     guest_roles: dict[str, Callable[[Any], Sequence[str]]] = field(default_factory=dict)
     #: Roles whose servers elect a leader: one of them must run.
     elected: tuple[str, ...] = ()
-    #: Roles whose servers keep a replicated log: quorums of them must run. See :func:`quorum_choice`.
+    #: Roles whose servers keep a replicated log: quorums of them must run. See :func:`create_quorum_choice`.
     quorums: tuple[str, ...] = ()
     metrics: Lazy[tuple[Metric, ...]] = Lazy(())
     #: Its rows of the summary, in the order in which they are printed.
@@ -301,7 +301,7 @@ def log_window(subsystem: str, label: str) -> ResourceType:
     )
 
 
-def resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:
+def list_resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:
     """Return the types of resources whose utilisation is measured: the hardware's, then those of the subsystems."""
     return (*RESOURCE_TYPES, *(pool for subsystem in subsystems for pool in subsystem.resources))
 

@@ -29,22 +29,22 @@ class SummaryRow:
         return not self.if_positive or any(values.get(name) for name in self.if_positive)
 
 
-def if_positive(metric: str, label: str, *, note: str = "") -> SummaryRow:
+def show_if_positive(metric: str, label: str, *, note: str = "") -> SummaryRow:
     """Return a row that appears only if its value is above zero."""
     return SummaryRow(metric, label, if_positive=(metric,), note=note)
 
 
-def after_faults(metric: str, label: str, *, note: str = "") -> SummaryRow:
+def show_after_faults(metric: str, label: str, *, note: str = "") -> SummaryRow:
     """Return a row that appears only if a fault was injected."""
     return SummaryRow(metric, label, if_positive=(FAULTS_INJECTED,), note=note)
 
 
-def time_without_success(metric: str) -> SummaryRow:
+def show_time_without_success(metric: str) -> SummaryRow:
     """Return the row of the longest time in which a workload sent requests and none succeeded, after a fault."""
     note = "Time without a success: a workload sent requests, and none succeeded."
-    return after_faults(metric, "Longest time without a success", note=note)
+    return show_after_faults(metric, "Longest time without a success", note=note)
 
 
-def loss(metric: str, label: str) -> SummaryRow:
+def show_loss(metric: str, label: str) -> SummaryRow:
     """Return a row that appears if something was lost. After a fault it also says that nothing was lost."""
     return SummaryRow(metric, label, if_positive=(FAULTS_INJECTED, metric))

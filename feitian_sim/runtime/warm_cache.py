@@ -15,7 +15,7 @@ from itertools import islice
 import numpy as np
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.measures.metric import Measured, Tables, ratio
+from feitian_sim.kernel.measures.metric import Measured, Tables, compute_ratio
 from feitian_sim.runtime.limitations import Limitation
 from feitian_sim.runtime.measured_run import MeasuredRun
 
@@ -83,17 +83,17 @@ def interleave(loads: Iterable[Iterable[int]], limit: int) -> Iterator[int]:
 
 def measure_hit_ratio(kind: str, tables: Tables) -> Measured:
     """Return the share of hits after the warm-up, from the facts of ``kind``, which count ``hits`` and ``misses``."""
-    hits, misses = (tables.settled_total(kind, column) for column in ("hits", "misses"))
-    return ratio(hits, hits + misses)
+    hits, misses = (tables.sum_after_warmup(kind, column) for column in ("hits", "misses"))
+    return compute_ratio(hits, hits + misses)
 
 
 def warn_of_rising_hits(kind: str, cache: str, tables: Tables) -> Iterator[Diagnostic]:
     """Yield a warning if the hit rate is clearly higher in the last quarter of the accesses than in the second."""
-    hits, misses = (np.cumsum(tables.column(kind, column)) for column in ("hits", "misses"))
+    hits, misses = (np.cumsum(tables.read_column(kind, column)) for column in ("hits", "misses"))
     if not len(hits):
         return
     # Caches are sampled one after another, so a quarter may end only where the time changes.
-    is_last = np.diff(tables.column(kind, "time_s"), append=math.inf) > 0
+    is_last = np.diff(tables.read_column(kind, "time_s"), append=math.inf) > 0
     accesses, misses = (hits + misses)[is_last], misses[is_last]
     cuts = np.searchsorted(accesses, accesses[-1] * np.arange(1, 5) // 4)
     counts = np.diff(accesses[cuts])[::2]
@@ -117,5 +117,5 @@ def declare_sample_limit(subsystem: str, count_items: Callable[[MeasuredRun], in
         "warm-start",
         f"{hits} {subsystem}.*latency_s.*",
         "a real cache would hit more often if some data is popular: one this large starts only partly warm",
-        lambda run: 0 < run.value(hits) < 0.99 and count_items(run) > MAX_SAMPLE,
+        lambda run: 0 < run.get_value(hits) < 0.99 and count_items(run) > MAX_SAMPLE,
     )

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from feitian_sim.kernel.measures.metric import Kinds, Metric, kind_of
+from feitian_sim.kernel.measures.metric import Kinds, Metric, parse_metric_kind
 from feitian_sim.runtime.lint import format_names
 
 if TYPE_CHECKING:
@@ -84,18 +84,18 @@ WORKLOAD_METRICS = (REQUESTS, FAILED, FAILED_RATIO, UNANSWERED, RATE, LATENCY)
 
 def format_name(metric: Metric, workload: str, statistic: str = "") -> str:
     """Return the name of a workload's value, such as ``workloads.latency_s[readers].p99``."""
-    name = metric.of_kind(workload).id
+    name = metric.tag_with_kind(workload).id
     return f"{name}.{statistic}" if statistic else name
 
 
 def list_names(workload: str) -> list[str]:
     """Return the names of all values that a workload may have."""
-    return [name for metric in WORKLOAD_METRICS for name in metric.of_kind(workload).names()]
+    return [name for metric in WORKLOAD_METRICS for name in metric.tag_with_kind(workload).list_value_names()]
 
 
 def list_workloads(names: Iterable[str]) -> list[str]:
     """Return the workloads that have values among the metric values ``names``."""
-    return [kind_of(name) for name in names if name.startswith(f"{REQUESTS.id}[")]
+    return [parse_metric_kind(name) for name in names if name.startswith(f"{REQUESTS.id}[")]
 
 
 def list_values(workload: str, stats: WindowStats | None) -> dict[str, float]:
@@ -110,7 +110,7 @@ def list_values(workload: str, stats: WindowStats | None) -> dict[str, float]:
         format_name(RATE, workload): stats.rate_per_s,
     }
     for statistic in LATENCY.statistic_names:
-        if stats.succeeded and (latency_s := stats.latency(f"{statistic}_s")) is not None:
+        if stats.succeeded and (latency_s := stats.get_latency(f"{statistic}_s")) is not None:
             values[format_name(LATENCY, workload, statistic)] = latency_s
     return values
 
@@ -120,18 +120,18 @@ def list_unknown_latencies(values: Mapping[str, float]) -> list[str]:
     return [
         name
         for workload in list_workloads(values)
-        for name in LATENCY.of_kind(workload).names()
+        for name in LATENCY.tag_with_kind(workload).list_value_names()
         if values[format_name(REQUESTS, workload)] and name not in values
     ]
 
 
 def explain_wrong_workload(metric: Metric, workloads: Sequence[str]) -> str:
     """Explain why ``metric`` does not name one of ``workloads`` in brackets; empty if it does, or needs no workload."""
-    workload = kind_of(metric.id)
+    workload = parse_metric_kind(metric.id)
     if metric.kinds is not BY_WORKLOAD or workload in workloads:
         return ""
     allowed = f"allowed: {format_names(list(workloads))}" if workloads else "the scenario has none under load"
     if workload:
         return f"there is no workload {workload!r} ({allowed})"
-    example = metric.of_kind(workloads[0] if workloads else "NAME").names()[0]
+    example = metric.tag_with_kind(workloads[0] if workloads else "NAME").list_value_names()[0]
     return f"{metric.id} is measured for each workload: name one, as in {example} ({allowed})"

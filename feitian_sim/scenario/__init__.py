@@ -27,10 +27,10 @@ from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.expectations import Expectation, Outcome, parse_expectation
 from feitian_sim.scenario.load import Loaded, load, load_text
-from feitian_sim.scenario.metrics import MetricTable, library
+from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.reference.explain import explain, keys
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.explain import explain, list_scenario_keys
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 
 if TYPE_CHECKING:
     from feitian_sim.scenario.platform.wiring import Platform, RunResult, build
@@ -47,13 +47,13 @@ __all__ = [
     "Scenario",
     "ScenarioProblems",
     "build",
+    "build_metric_table",
+    "build_scenario_schema",
     "explain",
-    "keys",
-    "library",
+    "list_scenario_keys",
     "load",
     "load_text",
     "parse_expectation",
-    "scenario_schema",
 ]
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.kernel import policy_from
+from feitian_sim.kernel import build_policy
 from feitian_sim.scenario.model import Scenario
 
 if TYPE_CHECKING:
@@ -23,6 +23,6 @@ def create_policy(scenario: Scenario, parts: Iterable[OwnPart], key: str) -> Any
     if part is not None:
         return part.create() if part.own.is_imported and issubclass(part.own.made, choice.extends) else None
     try:
-        return policy_from(attrgetter(key)(scenario), choice.table, choice.what)
+        return build_policy(attrgetter(key)(scenario), choice.table, choice.what)
     except ValueError:
         return None

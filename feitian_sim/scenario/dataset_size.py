@@ -10,7 +10,7 @@ from feitian_sim.pangu.config.cell import DatasetConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.roles import list_absent, machines_added_later
+from feitian_sim.scenario.roles import list_absent, list_machines_added_later
 
 _KEY = ("pangu", "dataset")
 #: Draws of the operations' random targets that must all leave the same capacity at the start.
@@ -31,7 +31,7 @@ def with_dataset_size(partial_scenario: PartialScenario) -> tuple[PartialScenari
     try:
         raw_bytes = pangu.dataset.fill * _find_initial_capacity_bytes(partial_scenario.scenario)
     except ScenarioError as error:
-        return _with_bytes(partial_scenario, 0), [partial_scenario.problem((*_KEY, "fill"), str(error))]
+        return _with_bytes(partial_scenario, 0), [partial_scenario.create_problem((*_KEY, "fill"), str(error))]
     return _with_bytes(partial_scenario, estimate_data_bytes(pangu, raw_bytes)), []
 
 
@@ -55,13 +55,13 @@ def _report_missing(partial_scenario: PartialScenario) -> list[Problem]:
         "'bytes' is missing in pangu.dataset: write it, or a share of the disks as in fill: 70%, or add the column fill "
         "to cluster.machine_list"
     )
-    return [partial_scenario.problem(_KEY, message, at_key=True)]
+    return [partial_scenario.create_problem(_KEY, message, at_key=True)]
 
 
 def _find_initial_capacity_bytes(scenario: Scenario) -> int:
     """Return the raw capacity that is in service at the start. Raises ScenarioError if it differs between runs."""
     cluster = scenario.cluster
-    if not machines_added_later(scenario):
+    if not list_machines_added_later(scenario):
         return cluster.capacity_bytes
     capacities = {name: kind.machine.capacity_bytes for name, kind in cluster.inventory.list_servers()}
     is_random = any(operation.target.mode != "all" for operation in scenario.operations)

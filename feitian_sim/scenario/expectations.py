@@ -16,7 +16,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from feitian_sim.kernel.measures.metric import upper_bound
+from feitian_sim.kernel.measures.metric import get_upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import MetricTable
@@ -59,15 +59,15 @@ class Expectation:
         """Return whether the expectation holds for every possible final value, as ``found`` may be a lower bound."""
         holds = OPERATORS[self.op]
         if self.op == "!=":
-            return not found <= self.limit <= upper_bound(found)
-        return holds(found, self.limit) and holds(upper_bound(found), self.limit)
+            return not found <= self.limit <= get_upper_bound(found)
+        return holds(found, self.limit) and holds(get_upper_bound(found), self.limit)
 
     def _may_hold(self, found: float) -> bool:
         """Return whether the expectation holds for at least one possible final value of ``found``."""
         holds = OPERATORS[self.op]
         if self.op == "==":
-            return found <= self.limit <= upper_bound(found)
-        return holds(found, self.limit) or holds(upper_bound(found), self.limit)
+            return found <= self.limit <= get_upper_bound(found)
+        return holds(found, self.limit) or holds(get_upper_bound(found), self.limit)
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +110,7 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
     if statistic is not None and not metric.statistics:
         raise ValueError(f"{metric.id} is a single value; leave .{statistic} out")
     name = metric.id if statistic is None else f"{metric.id}.{statistic}"
-    unit = metric.unit_of(name)
+    unit = metric.get_value_unit(name)
     limit = parse_value(match["value"], unit, name)
     if metric.category == "share" and unit and limit > 1:
         raise ValueError(f"{name} is a share between 0 and 1: write {limit:g}% or {limit / 100:g}")

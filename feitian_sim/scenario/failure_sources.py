@@ -13,20 +13,20 @@ from typing import Any, Literal
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.faults.cluster_names import Places, places, rack_of
+from feitian_sim.faults.cluster_names import Places, build_places, parse_rack
 from feitian_sim.faults.fault import Fault, Traced
 from feitian_sim.faults.kinds.machines import MachineCrash, MachineLoss
 from feitian_sim.faults.kinds.power import RackPdu, RackPowerLoss
-from feitian_sim.faults.targets import candidates, select
+from feitian_sim.faults.targets import list_candidates, select
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import SECOND, ScenarioError, Stream
 from feitian_sim.kernel.distributions import Constant, Distribution, Exponential
 from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, middles
+from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, compute_midpoints
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
@@ -91,7 +91,7 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
     Raises ScenarioError if a fault that destroys data never occurs within the horizon.
     """
     scenario = loaded.scenario
-    where = places(scenario.cluster, roles(scenario))
+    where = build_places(scenario.cluster, assign_roles(scenario))
     sources: list[Source] = []
     unfollowed: list[str] = []
     delaying: list[str] = []
@@ -156,7 +156,9 @@ def _create_trace_source(loaded: Loaded, fault: Any, name: str, where: Places, h
         )
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.compute_mean()
     down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in injections])
-    return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
+    return replace(
+        source, effect="outage", down_s=down_ns[(compute_midpoints(TAILED) * len(down_ns)).astype(np.int64)] / SECOND
+    )
 
 
 def _compute_replacement_times_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
@@ -167,11 +169,11 @@ def _compute_replacement_times_s(fault: Any, traced_ns: Sequence[int | None] = (
     if not hasattr(fault, "replace_after"):
         return None
     never = np.full(QUANTILES, np.inf)
-    times_ns: Floats = never if fault.replace_after is None else fault.replace_after.quantiles(middles(TAILED))
+    times_ns: Floats = never if fault.replace_after is None else fault.replace_after.quantiles(compute_midpoints(TAILED))
     if any(time_ns is not None for time_ns in traced_ns):
         usual_ns = np.inf if fault.replace_after is None else fault.replace_after.compute_mean()
         ordered_ns = np.sort([usual_ns if time_ns is None else time_ns for time_ns in traced_ns])
-        times_ns = ordered_ns[(middles(TAILED) * len(ordered_ns)).astype(np.int64)]
+        times_ns = ordered_ns[(compute_midpoints(TAILED) * len(ordered_ns)).astype(np.int64)]
     return times_ns / SECOND
 
 
@@ -179,9 +181,9 @@ def _create_sources(fault: Any, name: str, where: Places, horizon_ns: int, strea
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     if fault.when is not None:
         return "it waits for a fact or a message"
-    names = candidates(fault.target, fault.unit, where)
+    names = list_candidates(fault.target, fault.unit, where)
     unit = _find_unit(fault, names)
-    if unit is None or (unit == "rack" and any(rack_of(unit_name) not in where.racks for unit_name in names)):
+    if unit is None or (unit == "rack" and any(parse_rack(unit_name) not in where.racks for unit_name in names)):
         return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
     times_s = _list_injection_times_s(fault, horizon_ns) if is_timed else ()
@@ -215,7 +217,11 @@ def _create_sources(fault: Any, name: str, where: Places, horizon_ns: int, strea
     replace_s = _compute_replacement_times_s(fault)
     if fault.traits.data_effect is DataEffect.LOSS:
         return [replace(source, replace_s=replace_s)]
-    down_ns = np.full(QUANTILES, float(horizon_ns)) if fault.lasting is None else fault.lasting.quantiles(middles(TAILED))
+    down_ns = (
+        np.full(QUANTILES, float(horizon_ns))
+        if fault.lasting is None
+        else fault.lasting.quantiles(compute_midpoints(TAILED))
+    )
     outage = replace(source, effect="outage", down_s=down_ns / SECOND)
     if not isinstance(fault, RackPdu) and not getattr(fault, "machine_loss_probability", 0):
         return [outage]
@@ -254,8 +260,8 @@ def _map_disks_to_members(member_of: Mapping[str, int], unit: Unit, where: Place
 def _split_into_machines(source: Source, member_of: Mapping[str, int], where: Places) -> Source:
     """Convert a failure source over racks to one over their machines, keeping the failure domains."""
     domain_of = {rack: int(source.domain[member]) for rack, member in member_of.items()}
-    machines = [machine for machine in where.servers if rack_of(machine) in domain_of]
-    domain = np.array([domain_of[rack_of(machine)] for machine in machines], dtype=np.int64)
+    machines = [machine for machine in where.servers if parse_rack(machine) in domain_of]
+    domain = np.array([domain_of[parse_rack(machine)] for machine in machines], dtype=np.int64)
     member = _map_disks_to_members({machine: number for number, machine in enumerate(machines)}, "machine", where)
     return replace(source, unit="machine", member=member, domain=domain)
 

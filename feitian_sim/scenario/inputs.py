@@ -25,27 +25,27 @@ _READ_AT_ONCE_BYTES = 1 << 20
 _FILE_KEYS = ("file", "hosts", "labels", "map")
 
 
-def input_hashes(
+def hash_inputs(
     scenario: Scenario, parts: Iterable[OwnPart], base_dir: Path, data_dirs: Sequence[Path]
 ) -> Mapping[str, str]:
     """SHA-256 of each file, by the name under which the scenario finds it; missing files are left out."""
-    found = {}
+    hashes = {}
     for part in parts:
         name = part.reference.rpartition(":")[0]
-        found[name] = part.own.source_hash
+        hashes[name] = part.own.source_hash
         for path in () if part.own.is_in_session else find_local_imports(part.file):
-            found[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash_file(path)
-    for name in data_file_names(scenario):
+            hashes[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash_file(path)
+    for name in list_data_file_names(scenario):
         try:
-            found[name] = _hash_file(find_data_file(name, base_dir, data_dirs))
+            hashes[name] = _hash_file(find_data_file(name, base_dir, data_dirs))
         except ScenarioError:
             continue
-    return dict(sorted(found.items()))
+    return dict(sorted(hashes.items()))
 
 
-def data_file_names(scenario: Scenario) -> Iterator[str]:
+def list_data_file_names(scenario: Scenario) -> Iterator[str]:
     """Yield the names of the data files that the scenario's keys, loads and failure traces refer to."""
-    yield from _files_in(scenario)
+    yield from _walk_file_names(scenario)
     yield from (file.name for load in scenario.load for file in load.data_files())
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
@@ -53,14 +53,14 @@ def data_file_names(scenario: Scenario) -> Iterator[str]:
             yield resolve_format(trace).file
 
 
-def _files_in(value: object, key: str = "") -> Iterator[str]:
+def _walk_file_names(value: object, key: str = "") -> Iterator[str]:
     """Walk the validated values, not their text: there a size such as ``file: 64MiB`` is a number."""
     if isinstance(value, BaseModel | Mapping):
         for name, inner in value.items() if isinstance(value, Mapping) else value:
-            yield from _files_in(inner, name)
+            yield from _walk_file_names(inner, name)
     elif isinstance(value, list | tuple):
         for inner in value:
-            yield from _files_in(inner, key)
+            yield from _walk_file_names(inner, key)
     elif isinstance(value, str) and key in _FILE_KEYS:
         yield value
 

@@ -19,24 +19,26 @@ from feitian_sim.checking.simulation import (
     TimeAdvances,
     TimeNeverGoesBack,
 )
-from feitian_sim.hardware.invariants import invariants as hardware_invariants
-from feitian_sim.kuafu.invariants import invariants as kuafu_invariants
-from feitian_sim.replog.invariants import invariants as replog_invariants
-from feitian_sim.runtime.invariants import invariants as runtime_invariants
+from feitian_sim.hardware.invariants import create_invariants as hardware_invariants
+from feitian_sim.kuafu.invariants import create_invariants as kuafu_invariants
+from feitian_sim.replog.invariants import create_invariants as replog_invariants
+from feitian_sim.runtime.invariants import create_invariants as runtime_invariants
 from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads.invalid_requests.invariants import invariants as request_invariants
+from feitian_sim.workloads.invalid_requests.invariants import create_invariants as request_invariants
 
 #: The subsystems whose invariants come first. The others follow in the order of the table of subsystems.
 _FIRST = ("nuwa", "zhongkui", "pangu", "fuxi", "shennong", "dayu")
 
 
-def invariants_for(
+def select_invariants(
     config: CheckConfig, parts: Collection[str], subsystems: Iterable[Subsystem] = SUBSYSTEMS
 ) -> list[Invariant]:
     """Return the invariants for a scenario's ``parts``: its subsystems, features and workload kinds."""
-    every = _create_invariants(config, subsystems)
-    return [invariant for invariant in every if not invariant.needs or any(part in parts for part in invariant.needs)]
+    all_invariants = _create_invariants(config, subsystems)
+    return [
+        invariant for invariant in all_invariants if not invariant.needs or any(part in parts for part in invariant.needs)
+    ]
 
 
 def list_invariants(subsystems: Iterable[Subsystem] = SUBSYSTEMS) -> list[Invariant]:
@@ -49,12 +51,12 @@ def list_invariant_ids() -> tuple[str, ...]:
     return tuple(invariant.id for invariant in list_invariants())
 
 
-def ids_and_names(invariants: Iterable[Invariant]) -> tuple[str, ...]:
+def list_ids_and_names(invariants: Iterable[Invariant]) -> tuple[str, ...]:
     """Every string by which a user may refer to one of these invariants."""
     return tuple(key for invariant in invariants for key in (invariant.id, invariant.name))
 
 
-def safety_invariants(subsystems: Iterable[Subsystem]) -> list[Invariant]:
+def list_safety_invariants(subsystems: Iterable[Subsystem]) -> list[Invariant]:
     """Return the safety invariants, which must hold even while faults are active."""
     return [invariant for invariant in _create_invariants(CheckConfig(), subsystems) if invariant.when != "liveness"]
 
@@ -73,7 +75,7 @@ def _create_invariants(config: CheckConfig, subsystems: Iterable[Subsystem]) -> 
         runtime_invariants,
         *(resolve_reference(system.invariants) for system in ordered),
         request_invariants,
-        resolve_reference("feitian_sim.operations.invariants:invariants"),
+        resolve_reference("feitian_sim.operations.invariants:create_invariants"),
     ):
         found += create(context)
     return sorted(found, key=lambda invariant: invariant.when == "liveness")

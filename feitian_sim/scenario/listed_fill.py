@@ -9,9 +9,9 @@ from pydantic import ValidationError
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementPolicy, create_placement_policy
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.roles import machines_added_later
+from feitian_sim.scenario.roles import list_machines_added_later
 
 _KEY = ("pangu", "dataset", "filled_by")
 #: The keys of ``filled_by`` that are keys of ``pangu``, and no options of the placement policy.
@@ -32,7 +32,7 @@ def apply_listed_fill(partial_scenario: PartialScenario) -> list[Problem]:
     follows_disks = policy.remaps_groups or not policy.has_fixed_groups
     # The list describes the start only if all other machines join later.
     is_complete = not cluster.unlisted_names or cluster.unlisted_names.issubset(
-        machines_added_later(partial_scenario.scenario)
+        list_machines_added_later(partial_scenario.scenario)
     )
     if pangu.dataset.filled_by is not None:
         try:
@@ -40,16 +40,16 @@ def apply_listed_fill(partial_scenario: PartialScenario) -> list[Problem]:
         except ValidationError as error:
             detail = error.errors()[0]
             place = "".join(f"{part}: " for part in detail["loc"][:1])
-            return [partial_scenario.problem(_KEY, place + format_value_error(detail))]
+            return [partial_scenario.create_problem(_KEY, place + format_value_error(detail))]
         except ValueError as error:
-            return [partial_scenario.problem(_KEY, str(error))]
+            return [partial_scenario.create_problem(_KEY, str(error))]
         if is_same and follows_disks and policy.has_custom_rule and cluster.initial_fill is not None:
             message = (
                 f"{type(policy).__name__} chooses its own servers, so it cannot have caused the listed fill, "
                 "which its parent keeps. So that all variants share one start, state pangu.dataset.filled_by: null to "
                 "keep that fill, or name a policy that you do not compare to place the data afresh"
             )
-            return [partial_scenario.problem(_KEY, message)]
+            return [partial_scenario.create_problem(_KEY, message)]
         if not (is_same and is_complete):
             cluster.drop_fill()
     # A policy with groups can follow only the fills of disks, so it takes a machine's fill for each of them.
@@ -65,7 +65,7 @@ def _is_same_design(filled_by: str | dict[str, Any], pangu: PanguConfig, policy:
     """Return whether the scenario has every value that ``filled_by`` states. Raises ValueError for an invalid one."""
     stated = {"kind": filled_by} if isinstance(filled_by, str) else filled_by
     options = {key: value for key, value in stated.items() if key not in _LAYOUT_KEYS}
-    cause = placement_from(options)
+    cause = create_placement_policy(options)
     design = PanguConfig.model_validate({key: stated[key] for key in _LAYOUT_KEYS if key in stated})
     return (
         cause.model_dump(include={"kind", *options}).items() <= policy.model_dump().items()

@@ -13,7 +13,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from feitian_sim.hardware.added_machines import install_added
-from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
+from feitian_sim.hardware.machine_list import explain_zone_mismatch, install_listed
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.kernel.problem import DICT_NAME, Position, Problem
@@ -23,21 +23,21 @@ from feitian_sim.pangu.crush import map_file
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.redundancy.custom import LoadedCode
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.runtime.custom_classes import split_reference
-from feitian_sim.runtime.lint import ScenarioProblems, format_key_path, in_order
+from feitian_sim.runtime.lint import ScenarioProblems, format_key_path, sort_problems
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import resolved
 from feitian_sim.scenario.chosen_policy import create_policy
 from feitian_sim.scenario.dataset_size import with_dataset_size
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
-from feitian_sim.scenario.inputs import data_file_names, input_hashes
+from feitian_sim.scenario.inputs import hash_inputs, list_data_file_names
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched, warn_of_slow_placement
-from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, metrics_are_known, warnings_of
+from feitian_sim.scenario.lint.rules import check_metric_names, list_errors, list_settings_errors, list_warnings
 from feitian_sim.scenario.listed_fill import apply_listed_fill
-from feitian_sim.scenario.metrics import MetricTable, library
-from feitian_sim.scenario.model import Scenario, scenario_model
-from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
+from feitian_sim.scenario.metrics import MetricTable, build_metric_table
+from feitian_sim.scenario.model import Scenario, build_scenario_model
+from feitian_sim.scenario.partial_scenario import PartialScenario, build_partial_scenario
 from feitian_sim.scenario.plugins import custom_parts as own_parts
 from feitian_sim.scenario.plugins.checks import list_likely_mistakes
 from feitian_sim.scenario.plugins.components import check_components, find_component_classes
@@ -47,13 +47,13 @@ from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.loader import reload_classes, report_user_errors
 from feitian_sim.scenario.source.extends import PRESET_FILE, apply_extends, read_extended
 from feitian_sim.scenario.source.fragments import expand_fragments
-from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
-from feitian_sim.scenario.source.overrides import apply, key_path, merge_value, order_settings, put
+from feitian_sim.scenario.source.in_memory import InMemory, Origin, convert_to_origin
+from feitian_sim.scenario.source.overrides import apply, merge_value, order_settings, parse_key_path, put
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
-from feitian_sim.trust import Trust, trust_level
+from feitian_sim.scenario.sweep import check_axes, with_valid_axes
+from feitian_sim.trust import Trust, get_trust_level
 
 #: Keys that are often set on the command line. The names of results show them.
 _LABELS = ("seed", "runs", "baseline")
@@ -108,7 +108,7 @@ class Loaded:
         """The SHA-256 of every file that the scenario names, and of the local modules that user classes import."""
         if self.inputs_then is not None:
             return self.inputs_then
-        return input_hashes(self.scenario, self.policies, self.base_dir, self.data_dirs)
+        return hash_inputs(self.scenario, self.policies, self.base_dir, self.data_dirs)
 
     @property
     def portable_inputs(self) -> dict[str, Path]:
@@ -117,9 +117,9 @@ class Loaded:
         Files in ``$FEITIAN_DATA`` and files with absolute paths are excluded. The result is empty if any
         remaining file is too large, because the files of one trace must stay together.
         """
-        standard = {folder.absolute() for folder in data_dirs(())}
+        standard = {folder.absolute() for folder in list_data_dirs(())}
         found = {}
-        for name in data_file_names(self.scenario):
+        for name in list_data_file_names(self.scenario):
             with suppress(ScenarioError):
                 path = find_data_file(name, self.base_dir, self.data_dirs)
                 if not Path(name).is_absolute() and all(path.absolute() != folder / name for folder in standard):
@@ -129,12 +129,12 @@ class Loaded:
     @property
     def config_hash(self) -> str:
         """An eight-digit hash of all inputs that determine the scenario's results."""
-        return resolved.config_hash(self.scenario, self.inputs)
+        return resolved.hash_config(self.scenario, self.inputs)
 
     @property
     def run_hash(self) -> str:
         """Like ``config_hash``, but ignoring the number of runs, which does not affect an individual run."""
-        return resolved.config_hash(self.scenario, self.inputs, leave_out=("runs",))
+        return resolved.hash_config(self.scenario, self.inputs, leave_out=("runs",))
 
     @property
     def label(self) -> str:
@@ -151,7 +151,7 @@ class Loaded:
     @property
     def metrics(self) -> MetricTable:
         """The metrics of the scenario's subsystems."""
-        return library(self.scenario.subsystems)
+        return build_metric_table(self.scenario.subsystems)
 
     @property
     def expectations(self) -> tuple[Expectation, ...]:
@@ -181,16 +181,16 @@ class Loaded:
             scenario = scenario.model_copy(update={"pangu": pangu})
         return replace(self, scenario=scenario, policies=parts)
 
-    def resolved_data(self) -> dict[str, Any]:
-        """Return the scenario as plain data, with all values written out as in :meth:`resolved_yaml`."""
+    def dump_resolved_data(self) -> dict[str, Any]:
+        """Return the scenario as plain data, with all values written out as in :meth:`format_resolved_yaml`."""
         return with_valid_axes(self.scenario, resolved.dump_data(self.scenario), self.data)
 
-    def resolved_yaml(self) -> str:
+    def format_resolved_yaml(self) -> str:
         """Return the scenario as YAML with all values written out. Loading the YAML gives the same scenario."""
-        return resolved.format_yaml(self.resolved_data())
+        return resolved.format_yaml(self.dump_resolved_data())
 
 
-@exclusive()
+@hold_process_lock()
 def load(
     path: str | Origin,
     overrides: Iterable[str] = (),
@@ -210,7 +210,7 @@ def load(
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
-    origin, model = origin_of(path), scenario_model(tuple(subsystems))
+    origin, model = convert_to_origin(path), build_scenario_model(tuple(subsystems))
     file, in_memory = (Path(DICT_NAME), origin) if isinstance(origin, InMemory) else (origin, None)
     source, problems = read_extended(origin, str(path))
     expansion = expand_fragments(source, tuple(overrides), model)
@@ -220,15 +220,15 @@ def load(
         loaded = _check_and_load(source, model, problems, file, origin.parent, data, lint)
     except ScenarioProblems as error:
         raise ScenarioProblems(map(expansion.locate, error.problems), error.unchecked) from error.__cause__
-    warnings = in_order(map(expansion.locate, loaded.warnings))
+    warnings = sort_problems(map(expansion.locate, loaded.warnings))
     return replace(loaded, overrides=expansion.overrides, warnings=warnings, own=own, in_memory=in_memory)
 
 
-@exclusive()
+@hold_process_lock()
 def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **options: Any) -> Loaded:
     """Like :func:`load`, but read the scenario from text. File names are relative to ``base_dir``."""
     source, problems = parse(text, name)
-    model = scenario_model(tuple(options.pop("subsystems", SUBSYSTEMS)))
+    model = build_scenario_model(tuple(options.pop("subsystems", SUBSYSTEMS)))
     if not isinstance(source.data, dict):
         raise ScenarioProblems([Problem(source.values[()], "a scenario is a mapping of keys to values")])
     source, problems = apply_extends(source, problems, base_dir / name, name, ())
@@ -244,7 +244,7 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
 
     Raises ScenarioError if the result is not valid.
     """
-    source, model = Source(settings_written(loaded, settings), {}, {(): Position("settings")}), type(loaded.scenario)
+    source, model = Source(merge_settings(loaded, settings), {}, {(): Position("settings")}), type(loaded.scenario)
     try:
         partial_scenario = PartialScenario(
             model.model_validate(source.data), source, base_dir=loaded.base_dir, data_dirs=loaded.data_dirs
@@ -257,20 +257,20 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
     partial_scenario, coded = own_parts.with_loaded_code(partial_scenario, loaded.policies)
     partial_scenario = replace(partial_scenario, policies=loaded.policies)
     mapped = apply_listed_fill(partial_scenario) + _install_listed_groups(partial_scenario)
-    if problems := listed + sized + coded + mapped + list(errors_of_settings(partial_scenario)):
+    if problems := listed + sized + coded + mapped + list(list_settings_errors(partial_scenario)):
         raise ScenarioProblems(problems)
     return partial_scenario.scenario
 
 
-def settings_written(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dict[str, Any]:
+def merge_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dict[str, Any]:
     """Return a copy of the scenario's plain data with these dotted keys set, as ``--set`` would."""
     data = copy.deepcopy(dict(loaded.data))
-    for path, value in order_settings((key_path(key) or (key,), value) for key, value in settings):
+    for path, value in order_settings((parse_key_path(key) or (key,), value) for key, value in settings):
         data = merge_value(data, path, copy.deepcopy(value), type(loaded.scenario))
     return data
 
 
-def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:
+def list_data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:
     """The search path for external traces: ``--data``, then ``$FEITIAN_DATA``."""
     named = [Path(folder) for folder in given]
     if variable := os.environ.get("FEITIAN_DATA"):
@@ -317,8 +317,8 @@ def _check_and_load(
     data: Iterable[str | Path],
     lint: bool = True,
 ) -> Loaded:
-    folders = data_dirs(data)
-    partial_scenario, found = partial_scenario_of(source, model)
+    folders = list_data_dirs(data)
+    partial_scenario, found = build_partial_scenario(source, model)
     if partial_scenario is not None:
         partial_scenario = replace(partial_scenario, base_dir=base_dir, data_dirs=folders)
         partial_scenario, listed = _with_listed_machines(partial_scenario, base_dir, folders)
@@ -344,18 +344,22 @@ def _check_and_load(
         problems += [] if wrong else _install_listed_groups(partial_scenario)
         # Some rules try out a policy, which may be a user's.
         with report_user_errors(tuple(part.own for part in own)):
-            problems += errors_of(partial_scenario) if lint else metrics_are_known(partial_scenario)
-        problems += [*wrong, *check_components(partial_scenario), *_forbidden_files(partial_scenario, base_dir, folders)]
+            problems += list_errors(partial_scenario) if lint else check_metric_names(partial_scenario)
+        problems += [
+            *wrong,
+            *check_components(partial_scenario),
+            *_check_forbidden_files(partial_scenario, base_dir, folders),
+        ]
         problems += find_unbatched(partial_scenario.scenario, own) if partial_scenario.scenario.is_batched else []
         unchecked = own_parts.note_unchecked_classes(partial_scenario, own)
         if lint and not problems:
-            problems += axes_are_valid(partial_scenario)
+            problems += check_axes(partial_scenario)
     if problems or partial_scenario is None:
         raise ScenarioProblems(problems, unchecked)
     warnings: list[Problem] = []
     if lint:
         with report_user_errors(tuple(part.own for part in own)):
-            warnings += warnings_of(partial_scenario)
+            warnings += list_warnings(partial_scenario)
         warnings += warn_of_slow_placement(partial_scenario.scenario, own)
         warnings += (Problem(part.position, text, part.key) for part in own for text in list_likely_mistakes(part.own))
     return Loaded(
@@ -363,7 +367,7 @@ def _check_and_load(
         path=path,
         base_dir=base_dir,
         data_dirs=folders,
-        warnings=in_order(filter(_concerns_the_user, warnings)),
+        warnings=sort_problems(filter(_concerns_the_user, warnings)),
         unchecked=unchecked,
         policies=own,
         data=source.data,
@@ -383,9 +387,11 @@ def _format_line(position: Position | None) -> str:
     return f"{position.file}:{position.line}" if position is not None and position.line else ""
 
 
-def _forbidden_files(partial_scenario: PartialScenario, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
+def _check_forbidden_files(
+    partial_scenario: PartialScenario, base_dir: Path, folders: tuple[Path, ...]
+) -> Iterator[Problem]:
     """At ``Trust.NONE``, yield a problem for each file that the run may not read, before the run starts."""
-    for name in data_file_names(partial_scenario.scenario) if trust_level() is Trust.NONE else ():
+    for name in list_data_file_names(partial_scenario.scenario) if get_trust_level() is Trust.NONE else ():
         try:
             find_data_file(name, base_dir, folders)
         except UntrustedError as error:
@@ -410,17 +416,17 @@ def _with_listed_machines(
     except ScenarioError as error:
         key = ("cluster", "machine_list")
         return replace(partial_scenario, invalid=partial_scenario.invalid | {key[:1]}), [
-            partial_scenario.problem(key, str(error))
+            partial_scenario.create_problem(key, str(error))
         ]
-    if problem := problem_of_zones(partial_scenario.scenario.cluster):
+    if problem := explain_zone_mismatch(partial_scenario.scenario.cluster):
         return replace(partial_scenario, invalid=partial_scenario.invalid | {("cluster",)}), [
-            partial_scenario.problem(("cluster", "zones"), problem)
+            partial_scenario.create_problem(("cluster", "zones"), problem)
         ]
     try:
         install_added(partial_scenario.scenario.cluster)
     except ScenarioError as error:
         return replace(partial_scenario, invalid=partial_scenario.invalid | {("cluster",)}), [
-            partial_scenario.problem(("cluster", "added"), str(error))
+            partial_scenario.create_problem(("cluster", "added"), str(error))
         ]
     return partial_scenario, []
 
@@ -435,14 +441,16 @@ def _install_listed_groups(partial_scenario: PartialScenario) -> list[Problem]:
         return []
     try:
         if policy.map.endswith(map_file.SUFFIX):
-            pangu.install_imported_pools(map_file.read_map_file(partial_scenario.data_file(policy.map)))
+            pangu.install_imported_pools(map_file.read_map_file(partial_scenario.resolve_data_file(policy.map)))
             return []
-        listed = read_listed_groups(partial_scenario.data_file(policy.map), partial_scenario.cluster, pangu.scheme.width)
+        listed = read_listed_groups(
+            partial_scenario.resolve_data_file(policy.map), partial_scenario.cluster, pangu.scheme.width
+        )
     except ScenarioError as error:
-        return [partial_scenario.problem(("pangu", "placement", "map"), str(error))]
+        return [partial_scenario.create_problem(("pangu", "placement", "map"), str(error))]
     if policy.groups not in (None, len(listed.names)):
         message = f"{policy.map} has {len(listed.names)} groups, not {policy.groups}: remove either groups or map"
-        return [partial_scenario.problem(("pangu", "placement", "groups"), message)]
+        return [partial_scenario.create_problem(("pangu", "placement", "groups"), message)]
     pangu.install_listed_groups(listed)
     return []
 

@@ -15,7 +15,7 @@ from pydantic import create_model
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.metrics import ATTACK_METRICS
 from feitian_sim.kernel.measures.metric import Metric
-from feitian_sim.kernel.settings.deferred import Deferred, placeholder
+from feitian_sim.kernel.settings.deferred import Deferred, create_placeholder
 from feitian_sim.operations import maintenance_config
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.runtime.workload_metrics import WORKLOAD_METRICS
@@ -76,15 +76,15 @@ def load_metrics(kinds: Iterable[LoadKind]) -> tuple[Metric, ...]:
     return (*METRICS, *WORKLOAD_METRICS, *{id(metric): metric for kind in by_layer for metric in kind.metrics}.values())
 
 
-def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
+def find_load_kind(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
     """Return the kind of a configured workload, or None if the workload is a user-defined class."""
     name = getattr(load, "kind", None)
     return next((kind for kind in kinds if kind.name == name), None)
 
 
-def any_of(kinds: Iterable[LoadKind]) -> Any:
+def build_load_union(kinds: Iterable[LoadKind]) -> Any:
     """Return the union type of these workload kinds' configurations, discriminated by ``kind``."""
-    models = tuple(placeholder(partial(getattr, kind, "config"), kind.name) for kind in kinds)
+    models = tuple(create_placeholder(partial(getattr, kind, "config"), kind.name) for kind in kinds)
     return Annotated[Union[models], Deferred(custom=LoadReference)]  # noqa: UP007
 
 
@@ -97,4 +97,4 @@ if TYPE_CHECKING:
     LoadConfig = Load
 else:
     #: Any load of a scenario.
-    LoadConfig = any_of(KINDS)
+    LoadConfig = build_load_union(KINDS)

@@ -12,12 +12,12 @@ from functools import cache, cached_property
 
 from feitian_sim.faults import metrics as faults
 from feitian_sim.hardware import metrics as hardware
-from feitian_sim.hardware.bottleneck_metrics import utilization_metric
-from feitian_sim.kernel.measures.metric import STATISTICS, Metric, kind_of, without_kind
+from feitian_sim.hardware.bottleneck_metrics import create_utilization_metric
+from feitian_sim.kernel.measures.metric import STATISTICS, Metric, parse_metric_kind, without_kind
 from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
 from feitian_sim.kuafu import metrics as kuafu
-from feitian_sim.runtime.lint import find_nearest, format_names, suggestion
-from feitian_sim.runtime.subsystem import LoadKind, Subsystem, resource_types
+from feitian_sim.runtime.lint import find_nearest, format_names, format_suggestion
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem, list_resource_types
 from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
 from feitian_sim.scenario.renamed import describe_renamed_metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -46,7 +46,7 @@ class MetricTable:
     def __len__(self) -> int:
         return len(self._by_id)
 
-    def ids(self) -> tuple[str, ...]:
+    def list_ids(self) -> tuple[str, ...]:
         """The ids, sorted."""
         return tuple(self._by_id)
 
@@ -63,7 +63,7 @@ class MetricTable:
             with suppress(ValueError):
                 return self._part_for(name).split(name)
         if "[" in name:
-            return self._of_kind(name)
+            return self._split_with_kind(name)
         metric = self.find(name)
         if metric is not None:
             return metric, None
@@ -73,7 +73,7 @@ class MetricTable:
             raise ValueError(describe_renamed_metric(name) or self._describe_unknown(name))
         allowed = metric.statistic_names or tuple(STATISTICS)
         if tail not in allowed:
-            raise ValueError(f"{head} has no statistic {tail!r}{suggestion(tail, allowed)}")
+            raise ValueError(f"{head} has no statistic {tail!r}{format_suggestion(tail, allowed)}")
         return metric, tail
 
     def label(self, name: str, runs: int = 1) -> str:
@@ -85,18 +85,18 @@ class MetricTable:
             metric, statistic = self.split(name)
         except ValueError:
             return name
-        label = f"{metric.label} ({kind_of(name)})" if kind_of(name) else metric.label
+        label = f"{metric.label} ({parse_metric_kind(name)})" if parse_metric_kind(name) else metric.label
         if statistic == "max" and runs > 1:
             return f"{label}, mean of maxima"
         return label if statistic is None else f"{label}, {'p99.9' if statistic == 'p999' else statistic}"
 
-    def _of_kind(self, name: str) -> tuple[Metric, str | None]:
+    def _split_with_kind(self, name: str) -> tuple[Metric, str | None]:
         """Split a name that selects one kind of machine or fault, such as ``hardware.disk_use_ratio[new].mean``."""
         metric, statistic = self.split(without_kind(name))
         if metric.kinds is None:
             known = format_names([other.id for other in self if other.kinds is not None])
             raise ValueError(f"{metric.id} is not measured for single kinds of machines or faults (but: {known})")
-        return metric.of_kind(kind_of(name)), statistic
+        return metric.tag_with_kind(parse_metric_kind(name)), statistic
 
     def _describe_unknown(self, name: str) -> str:
         near = find_nearest(name, self._by_id)
@@ -114,22 +114,22 @@ def list_declared_metrics(
 
     ``kinds`` are the kinds of load whose metrics are included; by default all kinds that these subsystems allow.
     """
-    of_hardware = (*hardware.METRICS, *map(utilization_metric, resource_types(subsystems)))
+    of_hardware = (*hardware.METRICS, *map(create_utilization_metric, list_resource_types(subsystems)))
     of_subsystems = [metric for subsystem in subsystems for metric in subsystem.metrics]
     of_loads = load_metrics(kinds or load_kinds(subsystems))
     return (*of_hardware, *kuafu.METRICS, *of_subsystems, *of_loads, *faults.METRICS)
 
 
 @cache
-def library(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> MetricTable:
+def build_metric_table(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> MetricTable:
     """The metrics of these subsystems, of the hardware, of Kuafu, of loads and of faults, by id."""
 
-    def part_for(name: str) -> MetricTable:
+    def build_owner_table(name: str) -> MetricTable:
         # An id starts with the name of its subsystem. Nuwa also declares the metrics of all replicated logs.
         owners = (name.partition(".")[0], "nuwa")
         return _create_table(tuple(subsystem for subsystem in subsystems if subsystem.name in owners))
 
-    return MetricTable(_Declared(subsystems, kinds), None if kinds else part_for)
+    return MetricTable(_Declared(subsystems, kinds), None if kinds else build_owner_table)
 
 
 @cache

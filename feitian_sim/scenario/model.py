@@ -1,7 +1,7 @@
 """The scenario as a typed, immutable model: every number of an experiment, with unit, default and meaning.
 
 Each section (cluster, Pangu, load, faults) is declared by the package that acts on it. :class:`Scenario` has typed fields
-for the built-in subsystems; :func:`scenario_model` adds fields for any other subsystem.
+for the built-in subsystems; :func:`build_scenario_model` adds fields for any other subsystem.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from feitian_sim.faults.config import FaultConfig
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Duration, StrictModel
-from feitian_sim.kernel.settings.deferred import Deferred, placeholder
+from feitian_sim.kernel.settings.deferred import Deferred, create_placeholder
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
@@ -31,7 +31,7 @@ from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario import design_rows
-from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, any_of, load_kinds
+from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, build_load_union, load_kinds
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.validation_config import ValidationConfig
 from feitian_sim.services.ace.subsystem import ACE
@@ -55,15 +55,15 @@ if TYPE_CHECKING:
     from feitian_sim.shennong.config import ShennongConfig
 else:
     # These models are imported only when a scenario has their section.
-    DayuConfig = placeholder(lambda: DAYU.config)
-    FuxiConfig = placeholder(lambda: FUXI.config)
-    AceConfig = placeholder(lambda: ACE.config)
-    EcsConfig = placeholder(lambda: ECS.config)
-    OdpsConfig = placeholder(lambda: ODPS.config)
-    OssConfig = placeholder(lambda: OSS.config)
-    OtsConfig = placeholder(lambda: OTS.config)
-    RdsConfig = placeholder(lambda: RDS.config)
-    ShennongConfig = placeholder(lambda: SHENNONG.config)
+    DayuConfig = create_placeholder(lambda: DAYU.config)
+    FuxiConfig = create_placeholder(lambda: FUXI.config)
+    AceConfig = create_placeholder(lambda: ACE.config)
+    EcsConfig = create_placeholder(lambda: ECS.config)
+    OdpsConfig = create_placeholder(lambda: ODPS.config)
+    OssConfig = create_placeholder(lambda: OSS.config)
+    OtsConfig = create_placeholder(lambda: OTS.config)
+    RdsConfig = create_placeholder(lambda: RDS.config)
+    ShennongConfig = create_placeholder(lambda: SHENNONG.config)
 
 _FRAGMENT_PATTERN = r"^\w(.*\S)?$"
 
@@ -210,7 +210,7 @@ class Scenario(StrictModel):
 
     @field_validator("sweep")
     @classmethod
-    def _axes_have_values(cls, axes: dict[str, tuple[Any, ...]]) -> dict[str, tuple[Any, ...]]:
+    def _check_axis_values(cls, axes: dict[str, tuple[Any, ...]]) -> dict[str, tuple[Any, ...]]:
         for key, values in axes.items():
             if not values:
                 raise ValueError(f"the axis {key} has no values")
@@ -224,22 +224,22 @@ class Scenario(StrictModel):
         is_needed = any(section is not None and not getattr(section, "has_no_messages", False) for section in sections)
         return NuwaConfig() if self.nuwa is None and is_needed else self.nuwa
 
-    def configured(self) -> dict[str, Any]:
+    def collect_configs(self) -> dict[str, Any]:
         """The configuration of each subsystem that runs, in the order of the table."""
-        there = {subsystem.name: getattr(self, subsystem.name) for subsystem in self.subsystems} | {
+        sections = {subsystem.name: getattr(self, subsystem.name) for subsystem in self.subsystems} | {
             "nuwa": self.coordination
         }
         return {
-            subsystem.name: there[subsystem.name]
+            subsystem.name: sections[subsystem.name]
             for subsystem in self.subsystems
-            if there[subsystem.name] is not None
-            and not (subsystem.automatic and any(there[name] is None for name in subsystem.needs))
+            if sections[subsystem.name] is not None
+            and not (subsystem.automatic and any(sections[name] is None for name in subsystem.needs))
         }
 
     @property
     def measured(self) -> tuple[Subsystem, ...]:
         """The subsystems whose metrics apply to the scenario: those configured, and those that run automatically."""
-        configured = self.configured()
+        configured = self.collect_configs()
         return tuple(subsystem for subsystem in self.subsystems if subsystem.automatic or subsystem.name in configured)
 
     @property
@@ -311,7 +311,7 @@ class Scenario(StrictModel):
 
 
 @cache
-def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
+def build_scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
     """Return the pydantic model for scenarios that use these subsystems and their workload kinds."""
     keys: dict[str, Any] = {
         subsystem.name: (subsystem.config | None, Field(default=None, description=subsystem.description))
@@ -320,15 +320,15 @@ def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
     }
     kinds = load_kinds(subsystems)
     if kinds != KINDS:
-        load: Any = any_of(kinds)
+        load: Any = build_load_union(kinds)
         keys["load"] = (tuple[load, ...], Scenario.model_fields["load"])
     if not keys and subsystems == SUBSYSTEMS:
         return Scenario
-    made = create_model("Scenario", __base__=Scenario, __doc__=Scenario.__doc__, **keys)
-    made.subsystems = subsystems
-    return made
+    model = create_model("Scenario", __base__=Scenario, __doc__=Scenario.__doc__, **keys)
+    model.subsystems = subsystems
+    return model
 
 
-def platform_model() -> type[Scenario]:
+def build_platform_model() -> type[Scenario]:
     """Return the pydantic model for scenarios that use the built-in subsystems."""
-    return scenario_model(SUBSYSTEMS)
+    return build_scenario_model(SUBSYSTEMS)

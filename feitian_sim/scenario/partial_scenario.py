@@ -17,19 +17,19 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.outages import can_lose_domain
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.runtime.lint import KeyPath, format_key_path
-from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.runtime.option_lint import walk_models
 from feitian_sim.scenario.chosen_policy import create_policy
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.roles import list_absent, roles
+from feitian_sim.scenario.roles import assign_roles, list_absent
 from feitian_sim.scenario.source.schema_walk import locate
-from feitian_sim.scenario.source.validation_errors import odd_values, problems_of
+from feitian_sim.scenario.source.validation_errors import check_forbidden_values, convert_errors_to_problems
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 if TYPE_CHECKING:
@@ -80,17 +80,17 @@ class PartialScenario:
         """The duration of a run, in nanoseconds."""
         return self.scenario.duration
 
-    def config(self, model: type[_Config]) -> _Config | None:
+    def find_config(self, model: type[_Config]) -> _Config | None:
         """The section of this type; None if the scenario has none."""
         return next((section for section in vars(self.scenario).values() if type(section) is model), None)
 
-    def sections(self) -> Mapping[str, Any]:
+    def get_sections(self) -> Mapping[str, Any]:
         """The sections of subsystems that are present and have no errors, by name."""
-        return {name: section for name, section in self.scenario.configured().items() if self.is_valid((name,))}
+        return {name: section for name, section in self.scenario.collect_configs().items() if self.is_valid((name,))}
 
-    def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
+    def list_models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
         """Yield every pydantic model in the scenario, at any depth, with its key path."""
-        return models_in(self.scenario)
+        return walk_models(self.scenario)
 
     def can_lose(self, level: str, role: str) -> bool:
         """Return whether faults or drains can stop ``role`` in a whole machine, rack, power_domain or zone."""
@@ -99,7 +99,7 @@ class PartialScenario:
             # A check draws faults of its own.
             return True
         events = (*scenario.faults, *scenario.operations)
-        return bool(events) and can_lose_domain(events, places(self.cluster, roles(scenario)), level, role)
+        return bool(events) and can_lose_domain(events, build_places(self.cluster, assign_roles(scenario)), level, role)
 
     def list_absent(self) -> tuple[str, ...]:
         """Return the machines that join only during the run; none if the operations are invalid."""
@@ -114,7 +114,7 @@ class PartialScenario:
         replacement = next((part.own.made for part in self.policies if part.key == f"components.{component}"), object)
         return sum(method in vars(base) for base in replacement.__mro__) > 1
 
-    def data_file(self, name: str) -> Path:
+    def resolve_data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError if it is missing."""
         return find_data_file(name, self.base_dir, self.data_dirs)
 
@@ -122,15 +122,15 @@ class PartialScenario:
         """Return whether no key at, above or below any of ``paths`` was dropped because of an error."""
         return not any(bad[: len(path)] == path or path[: len(bad)] == bad for path in paths for bad in self.invalid)
 
-    def items(self, section: str) -> list[tuple[KeyPath, Any]]:
+    def list_items(self, section: str) -> list[tuple[KeyPath, Any]]:
         """The items of a list section, each with its key path in the source."""
         found = getattr(self.scenario, section)
-        return [((section, index), item) for index, item in zip(self._indices(section), found, strict=True)]
+        return [((section, index), item) for index, item in zip(self._get_indices(section), found, strict=True)]
 
-    def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
+    def create_problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
         """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
         written = self._find_written_path(path)
-        place = self.source.key(written) if at_key else self.source.value(written)
+        place = self.source.key(written) if at_key else self.source.locate_value(written)
         return Problem(place, message.replace(format_key_path(path), format_key_path(written)), format_key_path(written))
 
     def _find_written_path(self, path: KeyPath) -> KeyPath:
@@ -138,25 +138,25 @@ class PartialScenario:
         for depth, key in enumerate(path[:-1]):
             parent = path[:depth]
             is_skipped = (*parent, key) not in self.source.keys and (*parent, path[depth + 1]) in self.source.keys
-            if is_skipped and getattr(dict(self.models()).get(parent), "short_for", None) == key:
+            if is_skipped and getattr(dict(self.list_models()).get(parent), "short_for", None) == key:
                 return (*parent, *path[depth + 1 :])
         return path
 
-    def _indices(self, section: str) -> Sequence[int]:
+    def _get_indices(self, section: str) -> Sequence[int]:
         return self.indices.get(section, range(len(getattr(self.scenario, section))))
 
 
-def partial_scenario_of(source: Source, model: type[Scenario]) -> tuple[PartialScenario | None, list[Problem]]:
+def build_partial_scenario(source: Source, model: type[Scenario]) -> tuple[PartialScenario | None, list[Problem]]:
     """Return the scenario without its invalid keys, and the problems found in individual values."""
     try:
         scenario = model.model_validate(source.data)
-        return PartialScenario(scenario, source), list(odd_values(source, scenario, source.data))
+        return PartialScenario(scenario, source), list(check_forbidden_values(source, scenario, source.data))
     except ValidationError as error:
         errors = error.errors()
-    problems = problems_of(source, model, errors)
+    problems = convert_errors_to_problems(source, model, errors)
     partial_scenario = _without(source, model, errors)
     if partial_scenario is not None:
-        problems += odd_values(source, partial_scenario.scenario, source.data)
+        problems += check_forbidden_values(source, partial_scenario.scenario, source.data)
     return partial_scenario, problems
 
 
@@ -171,7 +171,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
     while all(error["loc"] for error in errors):
         before = copy.deepcopy(data)
         dropped: dict[str, set[int]] = {section: set() for section in indices}
-        for path, kind in [(_wrong_key(model, data, error), error["type"]) for error in errors]:
+        for path, kind in [(_choose_key_to_drop(model, data, error), error["type"]) for error in errors]:
             section = str(path[0])
             if section in indices and len(path) > 1 and isinstance(path[1], int):
                 dropped[section].add(path[1])
@@ -195,7 +195,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
     return None
 
 
-def _wrong_key(model: type[Scenario], data: Any, error: ErrorDetails) -> KeyPath:
+def _choose_key_to_drop(model: type[Scenario], data: Any, error: ErrorDetails) -> KeyPath:
     """Return the key to drop because of ``error``. A list nested in a section is dropped as a whole."""
     path = locate(model, data, error["loc"]).path or (str(error["loc"][0]),)
     if path[0] in _LISTS or error["type"] == "extra_forbidden":

@@ -9,23 +9,23 @@ from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.value_errors import format_value_error
-from feitian_sim.runtime.lint import KeyPath, suggestion
+from feitian_sim.runtime.lint import KeyPath, format_suggestion
 from feitian_sim.runtime.subsystem import Choice
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.plugins.loader import fields_of, is_reference
+from feitian_sim.scenario.plugins.loader import is_reference, list_fields
 from feitian_sim.scenario.renamed import POLICY_OPTIONS
 
 
-def kind_and_options(value: str | dict[str, Any]) -> tuple[Any, dict[str, Any]]:
+def split_kind_and_options(value: str | dict[str, Any]) -> tuple[Any, dict[str, Any]]:
     """Split a value such as ``{kind: copyset, scatter_width: 4}`` into its kind and its options."""
     if isinstance(value, str):
         return value, {}
     return value.get("kind"), {name: option for name, option in value.items() if name != "kind"}
 
 
-def policies_are_known(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_policies(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that each policy is a known id or a user's class, and that a built-in policy's options are valid."""
-    configs = partial_scenario.scenario.configured()
+    configs = partial_scenario.scenario.collect_configs()
     for subsystem in partial_scenario.scenario.subsystems:
         for choice in subsystem.choices if subsystem.name in configs else ():
             path = tuple(choice.key.split("."))
@@ -34,32 +34,32 @@ def policies_are_known(partial_scenario: PartialScenario) -> Iterator[Problem]:
                 for part in path[1:]:
                     value = getattr(value, part)
                 # The items of a list have their types from their model.
-                yield from () if isinstance(value, tuple) else _choice_is_known(partial_scenario, path, value, choice)
+                yield from () if isinstance(value, tuple) else _check_choice(partial_scenario, path, value, choice)
 
 
-def _choice_is_known(
+def _check_choice(
     partial_scenario: PartialScenario, path: KeyPath, value: str | dict[str, Any], choice: Choice
 ) -> Iterator[Problem]:
-    kind, options = kind_and_options(value)
+    kind, options = split_kind_and_options(value)
     where = (*path, "kind") if isinstance(value, dict) else path
     if is_reference(kind):
         return
     if not isinstance(kind, str) or kind not in choice.table:
-        known = suggestion(str(kind), [*choice.table, "file.py:Class"])
-        yield partial_scenario.problem(where, f"{choice.key}: there is no {choice.what} {kind!r}{known}")
+        known = format_suggestion(str(kind), [*choice.table, "file.py:Class"])
+        yield partial_scenario.create_problem(where, f"{choice.key}: there is no {choice.what} {kind!r}{known}")
         return
     policy = choice.table[kind]
-    names = fields_of(policy)
+    names = list_fields(policy)
     for name in options:
         if name not in names:
             new = POLICY_OPTIONS.get(f"{kind}.{name}")
-            hint = f"; it was renamed to {new!r}" if new else suggestion(name, names)
+            hint = f"; it was renamed to {new!r}" if new else format_suggestion(name, names)
             message = f"the {choice.what} {kind} has no option {name!r}{hint}"
-            yield partial_scenario.problem((*path, name), message, at_key=True)
+            yield partial_scenario.create_problem((*path, name), message, at_key=True)
     try:
         TypeAdapter(policy).validate_python({name: options[name] for name in options if name in names})
     except ValidationError as error:
         for found in error.errors():
-            yield partial_scenario.problem(
+            yield partial_scenario.create_problem(
                 (*path, *found["loc"]), f"the {choice.what} {kind}: {format_value_error(found)}"
             )

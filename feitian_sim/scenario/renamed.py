@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from types import MappingProxyType
 
 from feitian_sim.kernel.measures.metric import without_kind
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 
 #: Old key, under the current path of its section as ``feitian explain`` takes it -> new key.
 KEYS: Mapping[str, str] = MappingProxyType(
@@ -222,7 +222,7 @@ REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
 )
 
 
-def new_name(name: str, allowed: Collection[str], parent: str = "") -> str | None:
+def find_new_name(name: str, allowed: Collection[str], parent: str = "") -> str | None:
     """Return the new name of the renamed key or value ``name``, if that is in ``allowed``; else None.
 
     ``parent``, the path of its section, decides between sections that have renamed the same key differently.
@@ -232,7 +232,7 @@ def new_name(name: str, allowed: Collection[str], parent: str = "") -> str | Non
     return next((new for old, new in pairs if old.rpartition(".")[2] == name and new in allowed), None)
 
 
-def new_operation(load_kind: str, op: str) -> str | None:
+def find_new_operation_name(load_kind: str, op: str) -> str | None:
     """Return the new name of a renamed operation of this kind of load, which is also the key of its weight; else None."""
     return KEYS.get(f"load.{load_kind}.ratios.{op}")
 
@@ -241,8 +241,8 @@ def rename_or_suggestion(name: str, allowed: Collection[str], parent: str = "") 
     """Return the hint for an unknown key or value: its new name if renamed, else the closest allowed name."""
     if remedy := REMOVED.get(f"{parent}.{name}" if parent else name):
         return f"; it was removed: {remedy}"
-    new = new_name(name, allowed, parent)
-    return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)
+    new = find_new_name(name, allowed, parent)
+    return f"; it was renamed to {new!r}" if new else format_suggestion(name, allowed)
 
 
 def describe_renamed_metric(name: str) -> str | None:

@@ -51,7 +51,7 @@ def format_yaml(data: Mapping[str, Any]) -> str:
     return text.getvalue()
 
 
-def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[str, ...] = ()) -> str:
+def hash_config(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[str, ...] = ()) -> str:
     """Return an eight-digit hex hash of a scenario and of ``files``, the hashes of its input files."""
     data: dict[str, Any] = scenario.model_dump(mode="json", by_alias=True)
     for key in leave_out:

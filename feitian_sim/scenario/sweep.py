@@ -10,13 +10,13 @@ from typing import Any
 from pydantic import ValidationError
 
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, suggestion
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_suggestion
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
+from feitian_sim.scenario.partial_scenario import PartialScenario, build_partial_scenario
 from feitian_sim.scenario.source.fragments import SECTIONS
-from feitian_sim.scenario.source.overrides import key_path, order_settings, put
+from feitian_sim.scenario.source.overrides import order_settings, parse_key_path, put
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Maximum number of values of an axis that are checked: each takes a full validation.
@@ -25,14 +25,14 @@ _VALUES_TRIED = 64
 _FIXED_KEYS = frozenset({"sweep", "extends", "name", "seed", "runs", *SECTIONS.values()})
 
 
-def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_axes(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check ``sweep``, the fragments, ``expected_failures`` and ``check.knobs`` once the rest is valid."""
     for key, values in partial_scenario.scenario.sweep.items():
-        path = key_path(key)
+        path = parse_key_path(key)
         if path is None or path[0] in _FIXED_KEYS:
             names = sorted(set(type(partial_scenario.scenario).model_fields) - _FIXED_KEYS)
-            message = f"{key!r} is not a key that can be swept{suggestion(key, names)}"
-            yield partial_scenario.problem(("sweep", key), message, at_key=True)
+            message = f"{key!r} is not a key that can be swept{format_suggestion(key, names)}"
+            yield partial_scenario.create_problem(("sweep", key), message, at_key=True)
             continue
         yield from _check_axis(partial_scenario, ("sweep",), key, values)
     for section in SECTIONS.values():
@@ -42,8 +42,8 @@ def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
     for key, values in (
         (partial_scenario.scenario.check.knobs or {}).items() if partial_scenario.scenario.check is not None else ()
     ):
-        if key_path(key) is None:
-            yield partial_scenario.problem(
+        if parse_key_path(key) is None:
+            yield partial_scenario.create_problem(
                 ("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True
             )
         else:
@@ -53,10 +53,10 @@ def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
 def _check_fragment(partial_scenario: PartialScenario, at: KeyPath, fragment: Mapping[str, Any]) -> Iterator[Problem]:
     settings = []
     for key, value in fragment.items():
-        path = key_path(key)
+        path = parse_key_path(key)
         if path is None or path[0] in _FIXED_KEYS:
             message = f"{key!r} is not a key that can vary: write one such as pangu.placement or faults"
-            yield partial_scenario.problem((*at, key), message, at_key=True)
+            yield partial_scenario.create_problem((*at, key), message, at_key=True)
         else:
             settings.append((path, copy.deepcopy(value)))
     model = type(partial_scenario.scenario)
@@ -65,11 +65,11 @@ def _check_fragment(partial_scenario: PartialScenario, at: KeyPath, fragment: Ma
     try:
         for path, value in order_settings(settings):
             put(trial, path, value, model)
-        problems = list(partial_scenario_of(trial, model)[1])
+        problems = list(build_partial_scenario(trial, model)[1])
     except ScenarioProblems as error:
         problems = list(error.problems)
     for problem in problems:
-        yield partial_scenario.problem(at, problem.message)
+        yield partial_scenario.create_problem(at, problem.message)
 
 
 def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
@@ -80,7 +80,7 @@ def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mappi
     """
     knobs = (scenario.check.knobs or {}) if scenario.check is not None else {}
     for key, values in (*scenario.sweep.items(), *knobs.items()):
-        path = key_path(key) or ()
+        path = parse_key_path(key) or ()
         parts = (_with_written(resolved, written, path[:depth]) for depth in range(len(path) - 1, 0, -1))
         for data in chain([resolved], (part for part in parts if _is_same(scenario, part))):
             if not any(
@@ -115,21 +115,21 @@ def _is_same(scenario: Scenario, data: Any) -> bool:
 def _check_expected_failures(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Each entry of ``expected_failures`` must name variants that exist, and a metric under ``expect``."""
     scenario = partial_scenario.scenario
-    metrics = [parse_expectation(text, library(scenario.subsystems)).metric for text in scenario.expect]
+    metrics = [parse_expectation(text, build_metric_table(scenario.subsystems)).metric for text in scenario.expect]
     axes = {key: names for key, section in SECTIONS.items() if (names := tuple(getattr(scenario, section)))}
     axes |= scenario.sweep
     for index, failure in enumerate(scenario.expected_failures):
         path = ("expected_failures", index)
         if failure.metric not in metrics:
-            message = f"no line under expect is about {failure.metric!r}{suggestion(failure.metric, metrics)}"
-            yield partial_scenario.problem((*path, "metric"), message)
+            message = f"no line under expect is about {failure.metric!r}{format_suggestion(failure.metric, metrics)}"
+            yield partial_scenario.create_problem((*path, "metric"), message)
         for key, value in failure.variant.items():
             if key not in axes:
-                message = f"{key!r} is not an axis under sweep{suggestion(key, axes)}"
-                yield partial_scenario.problem((*path, "variant", key), message, at_key=True)
+                message = f"{key!r} is not an axis under sweep{format_suggestion(key, axes)}"
+                yield partial_scenario.create_problem((*path, "variant", key), message, at_key=True)
             elif value not in axes[key]:
                 values = ", ".join(map(str, axes[key]))
-                yield partial_scenario.problem(
+                yield partial_scenario.create_problem(
                     (*path, "variant", key), f"{value} is not a value of the axis {key} ({values})"
                 )
 
@@ -137,7 +137,7 @@ def _check_expected_failures(partial_scenario: PartialScenario) -> Iterator[Prob
 def _check_axis(
     partial_scenario: PartialScenario, section: tuple[str, ...], key: str, values: tuple[Any, ...]
 ) -> Iterator[Problem]:
-    path, model = key_path(key), type(partial_scenario.scenario)
+    path, model = parse_key_path(key), type(partial_scenario.scenario)
     assert path is not None, key
     seen: set[str] = set()
     for index, value in enumerate(values[:_VALUES_TRIED]):
@@ -150,11 +150,11 @@ def _check_axis(
         try:
             put(trial, path, copy.deepcopy(value), model)
         except ScenarioProblems as error:
-            yield partial_scenario.problem((*section, key), error.problems[0].message, at_key=True)
+            yield partial_scenario.create_problem((*section, key), error.problems[0].message, at_key=True)
             return
-        for problem in partial_scenario_of(trial, model)[1]:
+        for problem in build_partial_scenario(trial, model)[1]:
             about_key = problem.message.startswith("unknown key")
             if problem.message not in seen:
                 seen.add(problem.message)
                 at: tuple[str | int, ...] = (*section, key) if about_key else (*section, key, index)
-                yield partial_scenario.problem(at, problem.message, at_key=about_key)
+                yield partial_scenario.create_problem(at, problem.message, at_key=about_key)

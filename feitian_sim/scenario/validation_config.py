@@ -19,7 +19,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import Ratio, StrictModel
 from feitian_sim.kernel.units import parse_value
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.recordings import UNITS, read_recording, read_samples
 
 ValidationClass = Literal["recorded", "prediction", "bound", "calibrated", "program", "analytic"]
@@ -65,7 +65,7 @@ class Tolerance(StrictModel, OneValue):
     )
 
     @model_validator(mode="after")
-    def _exactly_one(self) -> Tolerance:
+    def _check_exactly_one(self) -> Tolerance:
         if sum(getattr(self, name) is not None for name in type(self).model_fields) != 1:
             raise ValueError(
                 "write one of {relative: 10%}, {absolute: 1us}, {confidence: 95%} and {bound: lower}, or for an "
@@ -169,7 +169,7 @@ class DurabilityEstimate(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _method_gives_figure(self) -> DurabilityEstimate:
+    def _check_method_gives_metric(self) -> DurabilityEstimate:
         if self.metric not in _FIGURES[self.method]:
             raise ValueError(
                 f"{self.method} gives no metric {self.metric!r}: it gives {', '.join(_FIGURES[self.method])}"
@@ -269,13 +269,13 @@ class Published(StrictModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _errors_for_an_estimate(cls, data: Any) -> Any:
+    def _default_estimate_tolerance(cls, data: Any) -> Any:
         if isinstance(data, dict) and data.get("estimate") is not None:
             return {"tolerance": {"standard_errors": 3}, **data}
         return data
 
     @model_validator(mode="after")
-    def _one_of_both(self) -> Published:
+    def _check_key_combination(self) -> Published:
         if (
             sum(choice is not None for choice in (self.metric or self.recording, self.table, self.series, self.estimate))
             != 1
@@ -297,7 +297,7 @@ class Published(StrictModel):
         return self
 
     @model_validator(mode="after")
-    def _predictions_are_two_sided(self) -> Published:
+    def _check_tolerance_fits_class(self) -> Published:
         if self.class_ == "prediction" and (self.tolerance.bound or (self.tolerance.relative or 0) >= 1):
             raise ValueError(
                 "a one-sided comparison is not a prediction: write class: bound and tolerance: {bound: lower}"
@@ -326,7 +326,7 @@ class ValidationConfig(StrictModel):
 _NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
 
 
-def reference_of(path: Path, published: Published) -> float:
+def read_reference_value(path: Path, published: Published) -> float:
     """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
     if published.recording is None:
         return parse_published(path, published, published.published)
@@ -344,14 +344,14 @@ def parse_published(path: Path, published: Published, text: str) -> float:
     try:
         if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
             # A time to data loss needs a power of ten, and is too long for the clock.
-            return float(found[1]) * parse_value(f"1{found[2]}", unit_of(published), published.quantity)
+            return float(found[1]) * parse_value(f"1{found[2]}", resolve_unit(published), published.quantity)
         # Zero needs no unit.
-        return 0.0 if text == "0" else parse_value(text, unit_of(published), published.quantity)
+        return 0.0 if text == "0" else parse_value(text, resolve_unit(published), published.quantity)
     except ValueError as error:
         raise ScenarioError(f"{path}: validation: {error}") from None
 
 
-def unit_of(published: Published) -> str:
+def resolve_unit(published: Published) -> str:
     """The unit in which the quantity is compared."""
     if published.is_share:
         return "ratio"
@@ -361,5 +361,5 @@ def unit_of(published: Published) -> str:
         return UNITS[published.recording.quantity]
     if published.metric is None:
         return "s" if published.table is not None and published.table.column.endswith("_s") else ""
-    metric, _ = library().split(published.metric)
-    return metric.unit_of(published.metric)
+    metric, _ = build_metric_table().split(published.metric)
+    return metric.get_value_unit(published.metric)

@@ -86,7 +86,7 @@ class AgentServer:
         self._rounds.join(self, self._turn)
         self.owner.on_death(partial(self._rounds.leave, self, self._turn))
         assert self.heartbeats is not None, "its heartbeats were not set"
-        directory = self._masters.directory_on(self.machine)
+        directory = self._masters.create_directory(self.machine)
         self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.heartbeats, CALL_NS)
         self.registration.start()
 
@@ -163,7 +163,7 @@ class AgentServer:
     def _create_feed(self, subscription: Subscription) -> Feed:
         places = []
         for wanted in subscription.wanted:
-            names = self.inspector.subjects(wanted.metric)
+            names = self.inspector.list_subjects(wanted.metric)
             chosen = [place for place, name in enumerate(names) if selects(wanted.where, name)]
             places.append(None if len(chosen) == len(names) else chosen)
         return Feed(subscription, places, max(1, subscription.period_ns // self._config.inspect))
@@ -175,7 +175,7 @@ class AgentServer:
 
     # Registration with the master
 
-    def hello(self) -> Hello:
+    def build_hello(self) -> Hello:
         """Return the registration message for the master."""
         return Hello(self.machine.name, self.incarnation)
 
@@ -221,4 +221,4 @@ def build_reporting(agents: Sequence[AgentServer]) -> Reporting:
     """Build the registry of the entities (machines, disks, processes) that these agents monitor."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]
-    return Reporting(places, lambda number, metric: agents[number].inspector.subjects(metric), kinds)
+    return Reporting(places, lambda number, metric: agents[number].inspector.list_subjects(metric), kinds)

@@ -28,8 +28,8 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import record
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.plugin_errors import invalid_result
-from feitian_sim.shennong.rules.peer_groups import number_keys
+from feitian_sim.kernel.plugin_errors import build_result_error
+from feitian_sim.shennong.rules.peer_groups import factorize_keys
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleOptions, Seen, Subjects, pad_rows
 
 Bools = npt.NDArray[np.bool_]
@@ -102,7 +102,7 @@ class AlarmEvaluator(Component):
     def _adjust(self, name: str, seen: Seen, scores: Floats) -> Floats:
         adjusted = self.adjust_scores(name, seen, scores)
         if adjusted is not scores and np.shape(adjusted) != scores.shape:
-            raise invalid_result(self, "adjust_scores", adjusted, f"an array of {len(scores)} scores")
+            raise build_result_error(self, "adjust_scores", adjusted, f"an array of {len(scores)} scores")
         return np.asarray(adjusted)
 
     @property
@@ -192,7 +192,7 @@ class _RuleAlarms:
         first_new_subject = len(self._subject_holds)
         first_new_alarm = len(self._within)
         parts = zip(*(getattr(subjects, column) for column in _PARTS[self._rule.group]), strict=True)
-        self._within, self._alarm_of = number_keys(parts)
+        self._within, self._alarm_of = factorize_keys(parts)
         self._subject_holds = pad_rows(self._subject_holds, len(subjects), False)
         self._scored_ns = pad_rows(self._scored_ns, len(subjects), now_ns)
         self._since_ns = pad_rows(self._since_ns, len(self._within), _NEVER)

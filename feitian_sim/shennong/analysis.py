@@ -39,7 +39,7 @@ _NAMED = 3
 Sample = tuple[int, npt.NDArray[np.float32]]
 
 
-def statistic_of(values: Floats, name: str) -> float:
+def compute_statistic(values: Floats, name: str) -> float:
     """Return the total, mean, largest or a percentile (such as p99) of the non-NaN values; NaN if none."""
     known = values[~np.isnan(values)]
     if not len(known):
@@ -80,10 +80,10 @@ class Analysis:
         if requested.metric not in self.history:
             raise ValueError(f"{requested.metric!r} is not kept ({', '.join(self.history)})")
         kept = [entry for entry in self.history[requested.metric] if requested.since_ns <= entry[0] < requested.until_ns]
-        values = tuple(statistic_of(sample.astype(np.float64), requested.statistic) for _, sample in kept)
-        return MetricOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(requested, kept))
+        values = tuple(compute_statistic(sample.astype(np.float64), requested.statistic) for _, sample in kept)
+        return MetricOverTime(tuple(time_ns for time_ns, _ in kept), values, self._rank_top_subjects(requested, kept))
 
-    def _top(self, requested: QueryMetric, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
+    def _rank_top_subjects(self, requested: QueryMetric, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
         """Return the monitored entities with the highest mean values, as (name, mean) pairs."""
         if not requested.top or not kept:
             return ()
@@ -142,7 +142,7 @@ class AnalysisServer(Subscriber[Analysis]):
 
     def collect_from_now(self, term: Analysis) -> None:
         """Schedule the next collection for the end of the current period, once the agents are subscribed."""
-        self.process.later(self.until_sampled_ns(self._config.period), self._collect, term)
+        self.process.call_later(self.compute_sample_wait_ns(self._config.period), self._collect, term)
 
     def _collect(self, term: Analysis) -> None:
         """Append the samples of the period that is ending to each metric's history."""
@@ -162,7 +162,7 @@ class AnalysisServer(Subscriber[Analysis]):
         known = np.flatnonzero(~np.isnan(values))
         if not len(known):
             return
-        total, mean, p50, p99 = (statistic_of(values, name) for name in ("total", "mean", "p50", "p99"))
+        total, mean, p50, p99 = (compute_statistic(values, name) for name in ("total", "mean", "p50", "p99"))
         place = int(known[np.argmax(values[known])])
         largest = float(values[place])
         self.sim.emit(
@@ -190,7 +190,7 @@ class AnalysisServer(Subscriber[Analysis]):
         """Debounce a change of alarms: diagnose once they have been stable for a while."""
         if term.settling is not None:
             term.settling.cancel()
-        term.settling = self.process.later(self._config.settle, self._diagnose, term)
+        term.settling = self.process.call_later(self._config.settle, self._diagnose, term)
 
     def _diagnose(self, term: Analysis) -> None:
         if self.term is not term:

@@ -13,7 +13,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.messages import Event
-from feitian_sim.shennong.ports import agent_at
+from feitian_sim.shennong.ports import format_agent_address
 
 _CALL_NS = 2 * SECOND
 
@@ -22,6 +22,6 @@ def notify(endpoint: Endpoint, event: Event, on_taken: Callable[[], object] = la
     """Report an event to the agent of this machine. Events are deduplicated by source and number."""
 
     def attempt(on_reply: Callable[[object], object], on_error: Callable[..., object]) -> None:
-        endpoint.call(agent_at(endpoint.machine.name), event, _CALL_NS, on_reply, on_error)
+        endpoint.call(format_agent_address(endpoint.machine.name), event, _CALL_NS, on_reply, on_error)
 
     send_until_answered(endpoint.owner, attempt, SECOND, lambda _: on_taken())

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel import Duration, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Interval, OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import format_duration
@@ -29,18 +29,18 @@ class AnalysisConfig(StrictModel):
         "memory, network, disks. Source: the first page of Ganglia and of Prometheus' node exporter.",
     )
     period: Annotated[Duration, Times(0.5), Recovery.INDEPENDENT] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         gt=0,
         description="How often it samples them, in time units; default 1m. Source: scrape_interval of Prometheus.",
     )
     keep: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("6h"),
+        default=mark_as_text("6h"),
         gt=0,
         description="How long it keeps them, in time units; default 6h. Source: own assumption: about 100 MB at 5,000 "
         "machines.",
     )
     settle: Annotated[Duration, Times(0.5, 2), Recovery.INDEPENDENT] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         description="It names the part at fault when no alarm has changed for this long, in time units; default 30s. "
         "Source: group_wait of Prometheus' Alertmanager.",
     )
@@ -58,19 +58,19 @@ class ShennongConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="Session timeout after which another process of a service is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
     inspect: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         gt=0,
         description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
         "interval of the drives' samples in Perseus (FAST 2023).",
     )
     period: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         gt=0,
         description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "
         "units; default 15s. Source: as `inspect`.",
@@ -87,12 +87,12 @@ class ShennongConfig(StrictModel):
         "them; default true. Source: alarms are the same either way, and thousands of machines take much less time.",
     )
     read_cpu: Annotated[Duration, Times(4, 16), Acts.COST] = Field(
-        default=written("2us"),
+        default=mark_as_text("2us"),
         description="CPU time to read one metric of a process or device, in time units; default 2us. Source: about "
         "20us for one file of /proc, which holds some ten of them.",
     )
     evaluate_cpu: Annotated[Duration, Times(10, 100), Acts.COST] = Field(
-        default=written("100ns"),
+        default=mark_as_text("100ns"),
         description="CPU time of the monitor to evaluate one subject by one rule, in time units; default 100ns. "
         "Source: a look-up and a few comparisons.",
     )
@@ -107,7 +107,7 @@ class ShennongConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _whole_samples(self) -> ShennongConfig:
+    def _check_period_multiples(self) -> ShennongConfig:
         periods = {"period": self.period, "analysis.period": self.analysis.period}
         periods |= {f"rules[{place}].period": rule.period or self.period for place, rule in enumerate(self.rules)}
         for name, period_ns in periods.items():

@@ -88,10 +88,14 @@ class Dependencies:
         for leader, roles in self._needed_by.items():
             for role in roles:
                 self._needed.setdefault(role, []).append(leader)
-        units = {(group, *_unit(group, subject)): None for subject in subjects for group in self.groups_of(subject)}
+        units = {
+            (group, *_identify_counted_unit(group, subject)): None
+            for subject in subjects
+            for group in self.list_groups(subject)
+        }
         self._sizes = Counter((group, sort) for group, sort, _ in units)
 
-    def groups_of(self, subject: str) -> Iterator[_Group]:
+    def list_groups(self, subject: str) -> Iterator[_Group]:
         """Yield the shared-risk groups (failure domains) that contain this component, except those of disks."""
         place = place_of(subject)
         rack = place.partition("/")[0]
@@ -109,7 +113,7 @@ class Dependencies:
             yield _Reach.POWER_DOMAIN, self._power_of[rack]
         yield _Reach.CORE, "core/switch"
 
-    def size(self, group: _Group, sort: str) -> int:
+    def count_components(self, group: _Group, sort: str) -> int:
         """Return the number of components of type ``sort`` in a shared-risk group (failure domain)."""
         # A disk's group has one disk, and one process of each role that uses it.
         return 1 if group[0] is _Reach.DISK else max(1, self._sizes[group, sort])
@@ -118,11 +122,13 @@ class Dependencies:
 def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
     """Return the components whose failure explains the firing alarms, most probable first."""
     subjects = list(dict.fromkeys(alarm.subject for alarm in alarms if alarm.state == "firing"))
-    groups = _groups_with_alarms(subjects, parts)
-    counts = {group: _counts(group, members, parts) for group, members in groups.items()}
+    groups = _group_alarmed_subjects(subjects, parts)
+    counts = {group: _count_alarmed_by_type(group, members, parts) for group, members in groups.items()}
     unexplained = set(subjects)
     # Lazy greedy search by coverage: it only decreases, so the first entry whose count is still correct is the best.
-    queue = [(-len(groups[group]), group) for group, found in counts.items() if _ratio(found) >= HIT_RATIO_MIN]
+    queue = [
+        (-len(groups[group]), group) for group, found in counts.items() if _compute_alarmed_ratio(found) >= HIT_RATIO_MIN
+    ]
     heapify(queue)
     suspects = []
     while unexplained:
@@ -137,7 +143,7 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
     return suspects
 
 
-def _unit(group: _Group, subject: str) -> tuple[str, str]:
+def _identify_counted_unit(group: _Group, subject: str) -> tuple[str, str]:
     """Return the (type, name) under which a component is counted in a failure domain.
 
     In rack-level and larger domains, a component counts as its machine.
@@ -146,12 +152,12 @@ def _unit(group: _Group, subject: str) -> tuple[str, str]:
     return ("machine", place_of(subject)) if is_on_machine else (sort_of(subject), subject)
 
 
-def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_Group, list[str]]:
+def _group_alarmed_subjects(subjects: Sequence[str], parts: Dependencies) -> dict[_Group, list[str]]:
     """Map each shared-risk group (failure domain) to its components that have alarms."""
     groups: dict[_Group, list[str]] = {}
     processes: dict[str, list[str]] = {}
     for subject in subjects:
-        for group in parts.groups_of(subject):
+        for group in parts.list_groups(subject):
             groups.setdefault(group, []).append(subject)
         if "@" in subject:
             processes.setdefault(place_of(subject), []).append(subject)
@@ -161,13 +167,15 @@ def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_G
     return groups
 
 
-def _counts(group: _Group, members: Sequence[str], parts: Dependencies) -> dict[str, tuple[int, int]]:
+def _count_alarmed_by_type(group: _Group, members: Sequence[str], parts: Dependencies) -> dict[str, tuple[int, int]]:
     """Return (components with alarms, total) for each component type with alarms in a failure domain."""
-    found = Counter(sort for sort, _ in dict.fromkeys(_unit(group, member) for member in members))
-    return {sort: (number, parts.size(group, sort)) for sort, number in found.items()}
+    alarmed_counts = Counter(
+        sort for sort, _ in dict.fromkeys(_identify_counted_unit(group, member) for member in members)
+    )
+    return {sort: (number, parts.count_components(group, sort)) for sort, number in alarmed_counts.items()}
 
 
-def _ratio(counts: Mapping[str, tuple[int, int]]) -> float:
+def _compute_alarmed_ratio(counts: Mapping[str, tuple[int, int]]) -> float:
     return sum(hit for hit, _ in counts.values()) / sum(size for _, size in counts.values())
 
 

@@ -22,7 +22,7 @@ from feitian_sim.hardware import Daemon, Machine
 from feitian_sim.hardware.accounts import MachineAccount, ProcessAccount
 from feitian_sim.hardware.power.draw import ONE
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, get_subject_type
 
 
 class Inspector:
@@ -39,7 +39,7 @@ class Inspector:
         self._processes = tuple(roles.values())
 
     def create_reader(self, metric: str) -> Reader:
-        """Create a reader that yields one value per entity in :meth:`subjects`, counting from now."""
+        """Create a reader that yields one value per entity in :meth:`list_subjects`, counting from now."""
         collect = self._account.collect if metric in _OF_TRANSFERS else None
         if metric == "disk.latency_s":
             collect = self._account.collect_latencies
@@ -67,9 +67,9 @@ class Inspector:
         assert metric == "process.restarts_count", f"nothing reads {metric}"
         return _Increases(attrgetter("daemon.incarnation"), subjects)
 
-    def subjects(self, metric: str) -> tuple[str, ...]:
+    def list_subjects(self, metric: str) -> tuple[str, ...]:
         """Return the names of the local entities (machine, disks or processes) that report this metric."""
-        subject_type = subject_of(metric)
+        subject_type = get_subject_type(metric)
         if subject_type == "machine":
             return (self._machine.name,)
         if subject_type == "disk":

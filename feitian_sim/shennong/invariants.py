@@ -28,7 +28,7 @@ _NEEDS = ("shennong",)
 _OF_SILENCE = ("absence",)
 
 
-def _machine_of(subject: str) -> str:
+def _parse_machine(subject: str) -> str:
     """Extract the machine from a name: ``r3/m1`` for ``r3/m1``, ``r3/m1/d0`` and ``pangu.master@r3/m1``."""
     return "/".join(subject.rpartition("@")[2].split("/")[:2])
 
@@ -105,9 +105,9 @@ class AlarmsMatchSamples(Invariant):
     def _on_evaluated(self, now_ns: int, fact: facts.RulesEvaluated) -> None:
         self._evaluations.setdefault(now_ns, []).append(fact)
 
-    def _last_sample_ns(self, monitor: str, subject: str, until_ns: int) -> int:
+    def _find_last_sample_ns(self, monitor: str, subject: str, until_ns: int) -> int:
         """Return the last time, up to ``until_ns``, that a sample from this entity's machine arrived at a monitor."""
-        times = self._counted_ns.get(monitor, {}).get(_machine_of(subject), [0])
+        times = self._counted_ns.get(monitor, {}).get(_parse_machine(subject), [0])
         return times[bisect_right(times, until_ns) - 1]
 
     @on("shennong.alarm_fired")
@@ -122,19 +122,23 @@ class AlarmsMatchSamples(Invariant):
             return
         # A deposed monitor may evaluate at the same time as the leader, on other samples.
         line, evaluations = f"{fact.rule} {fact.subject}", self._evaluations.get(fact.fired_ns, ())
-        flaws = [self._flaw(seen.address, rule, fact) for seen in evaluations if line in seen.firing.splitlines()]
+        flaws = [
+            self._describe_unsupported_alarm(seen.address, rule, fact)
+            for seen in evaluations
+            if line in seen.firing.splitlines()
+        ]
         if all(flaws):
             self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {flaws[0] if flaws else 'with no evaluation'}")
 
-    def _flaw(self, monitor: str, rule: facts.Watched, fact: facts.AlarmFired) -> str:
+    def _describe_unsupported_alarm(self, monitor: str, rule: facts.Watched, fact: facts.AlarmFired) -> str:
         """Return why the samples that reached a monitor do not support an alarm; empty if they do."""
         is_of_silence = rule.rule_kind in _OF_SILENCE
         # At both times there was a score, and a silence cannot have been shorter than its limit.
         for time_ns in (fact.since_ns, fact.fired_ns):
-            silent_ns = time_ns - self._last_sample_ns(monitor, fact.subject, time_ns)
+            silent_ns = time_ns - self._find_last_sample_ns(monitor, fact.subject, time_ns)
             if silent_ns < rule.limit * 1e9 if is_of_silence else silent_ns > 2 * rule.period_ns:
                 return f"{silent_ns} ns after its last sample"
-        last_ns = self._last_sample_ns(monitor, fact.subject, fact.fired_ns)
+        last_ns = self._find_last_sample_ns(monitor, fact.subject, fact.fired_ns)
         is_ended = is_of_silence and last_ns > fact.since_ns
         return f"for a silence since {fact.since_ns} ns, which a sample has ended at {last_ns} ns" if is_ended else ""
 
@@ -146,9 +150,9 @@ class AlarmsMatchSamples(Invariant):
         rule = self.rules[fact.rule]
         is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE
         is_silent = is_of_one and all(
-            self._last_sample_ns(monitor, fact.subject, now_ns) < fact.fired_ns for monitor in self._counted_ns
+            self._find_last_sample_ns(monitor, fact.subject, now_ns) < fact.fired_ns for monitor in self._counted_ns
         )
-        if is_silent and not self.excuse("out-of-service", _machine_of(fact.subject) in self._excused):
+        if is_silent and not self.excuse("out-of-service", _parse_machine(fact.subject) in self._excused):
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
 
 
@@ -237,18 +241,18 @@ class DownMachinesAreDetected(Invariant):
 
     def settled(self, now_ns: int) -> bool:
         """Return whether the absence alarms already match the machines that are down."""
-        return not self._silences or not self._wrong(self._from_ns)
+        return not self._silences or not self._describe_wrong_alarm(self._from_ns)
 
     def at_end(self, now_ns: int) -> None:
         """Report a violation if a down machine has no missing-sample alarm, or a healthy one still has one."""
-        if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
+        if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.explain_rejection():
             return
         self.evaluated += 1
-        wrong = self._wrong(now_ns - self._bound_ns)
-        if wrong:
-            self.violate(now_ns, wrong)
+        violation = self._describe_wrong_alarm(now_ns - self._bound_ns)
+        if violation:
+            self.violate(now_ns, violation)
 
-    def _wrong(self, before_ns: int) -> str:
+    def _describe_wrong_alarm(self, before_ns: int) -> str:
         """Describe the first missing or spurious absence alarm; empty if there is none.
 
         An alarm is required only for machines that went down at or before ``before_ns``.
@@ -277,7 +281,7 @@ class DashboardsAreFresh(AnsweredAgain):
         super()._on_returned(now_ns, fact)
         if requested is None or started_ns < self._from_ns:
             return
-        if requested.op != "metric" or fact.outcome != "ok" or self._recoverable.rejection_reason():
+        if requested.op != "metric" or fact.outcome != "ok" or self._recoverable.explain_rejection():
             return
         if not fact.result or now_ns - int(fact.result) > self._bound_ns:
             since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"
@@ -362,12 +366,17 @@ class AlarmsFollowTheTruth(Invariant):
             rule.taken_ns |= dict.fromkeys(fact.idle.split(), (-1, -1))
             before, rule.since_ns = rule.since_ns, {}
             for subject in rule.loaded.subjects.split():
-                holds = self._holds(rule, self._watched[name], subject, now_ns)
+                holds = self._predict_condition(rule, self._watched[name], subject, now_ns)
                 if holds is False and f"{name} {subject}" in firing:
                     self.violate(now_ns, f"{name} fires for {subject}, and its condition is over")
                 if not holds:
                     continue
-                within = (subject, _machine_of(subject), _machine_of(subject).partition("/")[0], subject.split("@")[0])
+                within = (
+                    subject,
+                    _parse_machine(subject),
+                    _parse_machine(subject).partition("/")[0],
+                    subject.split("@")[0],
+                )
                 if any(f"{other} {part}" in firing for other in rule.loaded.inhibitors.split() for part in within):
                     continue
                 since_ns = rule.since_ns[subject] = before.get(subject, now_ns)
@@ -375,8 +384,8 @@ class AlarmsFollowTheTruth(Invariant):
                     self.violate(now_ns, f"{name} does not fire for {subject}, whose condition holds since {since_ns} ns")
             rule.new.clear()
 
-    def _holds(self, rule: _Rule, watched: facts.Watched, subject: str, now_ns: int) -> bool | None:
-        machine, loaded = _machine_of(subject), rule.loaded
+    def _predict_condition(self, rule: _Rule, watched: facts.Watched, subject: str, now_ns: int) -> bool | None:
+        machine, loaded = _parse_machine(subject), rule.loaded
         silent_ns = now_ns - rule.arrived_ns.get(machine, rule.first_ns)
         if watched.rule_kind in _OF_SILENCE:
             is_silent, is_heard = silent_ns / 1e9 > watched.limit, silent_ns / 1e9 <= loaded.clear
@@ -422,7 +431,7 @@ class AlarmsArePublished(EventualInvariant):
                 yield Open((alarm, change), f"the {change} of the alarm {alarm} is not published")
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Shennong."""
     evaluations = AlarmsFollowTheTruth(justified := AlarmsMatchSamples())
     safety: list[Invariant] = [SamplesCountOnce(), justified, SubscriptionsOutliveTheMaster(), evaluations]

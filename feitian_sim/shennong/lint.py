@@ -8,7 +8,7 @@ from graphlib import CycleError, TopologicalSorter
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, format_suggestion
 from feitian_sim.shennong.alarms import map_inhibitors
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.metric_catalogue import METRICS, list_unbatched
@@ -21,15 +21,15 @@ RULES_PATH: KeyPath = ("shennong", "rules")
 _SHARES = tuple(name for name in METRICS if name.endswith("_ratio") and name != "machine.slowdown_ratio")
 
 
-def valid_rules(scenario: LintContext) -> Sequence[RuleOptions]:
+def list_valid_rules(scenario: LintContext) -> Sequence[RuleOptions]:
     """The alarm rules; none if the section ``shennong`` is missing or has errors."""
-    config = scenario.config(ShennongConfig)
+    config = scenario.find_config(ShennongConfig)
     return config.rules if config is not None and scenario.is_valid(("shennong",)) else ()
 
 
-def rules_have_samples(scenario: LintContext) -> Iterator[Problem]:
+def check_periods(scenario: LintContext) -> Iterator[Problem]:
     """Check that no reporting or rule evaluation period is shorter than the sampling interval."""
-    config = scenario.config(ShennongConfig)
+    config = scenario.find_config(ShennongConfig)
     if config is None or not scenario.is_valid(("shennong",)):
         return
     periods: list[tuple[KeyPath, int | None]] = [
@@ -45,97 +45,101 @@ def rules_have_samples(scenario: LintContext) -> Iterator[Problem]:
                 f"shorter than the time between samples, {every} (shennong.inspect): write {every}, or a multiple of it, "
                 f"as {key}"
             )
-            yield scenario.problem(path, f"a period of {format_duration(period)} is {message}")
+            yield scenario.create_problem(path, f"a period of {format_duration(period)} is {message}")
 
 
-def rules_are_fed(scenario: LintContext) -> Iterator[Problem]:
+def check_rule_metrics_measured(scenario: LintContext) -> Iterator[Problem]:
     """Reject rules on metrics to which a batched model adds nothing, since they would stay quiet."""
     models = [
-        f"{name}.model" for name, config in scenario.sections().items() if getattr(config, "model", "") == "batched"
+        f"{name}.model" for name, config in scenario.get_sections().items() if getattr(config, "model", "") == "batched"
     ]
-    unmeasured = list_unbatched([load.kind for _, load in scenario.items("load")])
-    for place, rule in enumerate(valid_rules(scenario) if models else ()):
+    unmeasured = list_unbatched([load.kind for _, load in scenario.list_items("load")])
+    for place, rule in enumerate(list_valid_rules(scenario) if models else ()):
         if rule.metric in unmeasured:
             message = f"the batched models do not measure {rule.metric} here: set {' and '.join(models)} to explicit"
-            yield scenario.problem((*RULES_PATH, place, "metric"), message)
+            yield scenario.create_problem((*RULES_PATH, place, "metric"), message)
 
 
-def windows_have_whole_periods(scenario: LintContext) -> Iterator[Problem]:
+def check_window_multiples(scenario: LintContext) -> Iterator[Problem]:
     """Check that each sliding window is a multiple of its rule's period."""
-    config = scenario.config(ShennongConfig)
+    config = scenario.find_config(ShennongConfig)
     if config is None:
         return
-    for place, rule in enumerate(valid_rules(scenario)):
+    for place, rule in enumerate(list_valid_rules(scenario)):
         period_ns = rule.period or config.period
         if rule.window_ns % period_ns:
             message = (
                 f"a window slides by whole periods: write a multiple of {format_duration(period_ns)}, or change period"
             )
-            yield scenario.problem((*RULES_PATH, place, "window"), message)
+            yield scenario.create_problem((*RULES_PATH, place, "window"), message)
 
 
-def inhibitions_are_valid(scenario: LintContext) -> Iterator[Problem]:
+def check_inhibitions(scenario: LintContext) -> Iterator[Problem]:
     """Check that rule names are unique, inhibited rules exist, and inhibitions form no cycle."""
-    rules = valid_rules(scenario)
+    rules = list_valid_rules(scenario)
     names = [rule.name for rule in rules]
     for place, rule in enumerate(rules):
         if rule.name in names[:place]:
-            first = scenario.source.value((*RULES_PATH, names.index(rule.name), "name"))
-            yield scenario.problem((*RULES_PATH, place, "name"), f"another rule is called {rule.name!r}, at {first}")
+            first = scenario.source.locate_value((*RULES_PATH, names.index(rule.name), "name"))
+            yield scenario.create_problem(
+                (*RULES_PATH, place, "name"), f"another rule is called {rule.name!r}, at {first}"
+            )
         for number, name in enumerate(rule.inhibits):
             if name not in names:
-                message = f"there is no rule {name!r} to silence{suggestion(name, names)}"
-                yield scenario.problem((*RULES_PATH, place, "inhibits", number), message)
+                message = f"there is no rule {name!r} to silence{format_suggestion(name, names)}"
+                yield scenario.create_problem((*RULES_PATH, place, "inhibits", number), message)
     try:
         TopologicalSorter(map_inhibitors(rules)).prepare()
     except CycleError as error:
         # Each rule inhibits the next.
-        circle = error.args[1]
-        message = f"rules silence each other in a circle, {' -> '.join(circle)}: take one of them out of inhibits"
-        yield scenario.problem((*RULES_PATH, names.index(circle[0]), "inhibits"), message)
+        cycle = error.args[1]
+        message = f"rules silence each other in a circle, {' -> '.join(cycle)}: take one of them out of inhibits"
+        yield scenario.create_problem((*RULES_PATH, names.index(cycle[0]), "inhibits"), message)
 
 
-def rule_set_has_rules(scenario: LintContext) -> Iterator[Problem]:
+def check_rule_set(scenario: LintContext) -> Iterator[Problem]:
     """Check that the selected ``rule_set`` contains at least one rule."""
-    config = scenario.config(ShennongConfig)
-    sets = {rule.rule_set for rule in valid_rules(scenario) if rule.rule_set is not None}
+    config = scenario.find_config(ShennongConfig)
+    sets = {rule.rule_set for rule in list_valid_rules(scenario) if rule.rule_set is not None}
     if (
         config is not None
         and config.rule_set is not None
         and config.rule_set not in sets
         and scenario.is_valid(("shennong",))
     ):
-        message = f"no rule has rule_set: {config.rule_set}{suggestion(config.rule_set, sets)}"
-        yield scenario.problem(("shennong", "rule_set"), message)
+        message = f"no rule has rule_set: {config.rule_set}{format_suggestion(config.rule_set, sets)}"
+        yield scenario.create_problem(("shennong", "rule_set"), message)
 
 
-def rules_can_fire(scenario: LintContext) -> Iterator[Problem]:
+def check_ratio_thresholds(scenario: LintContext) -> Iterator[Problem]:
     """Check that a threshold on a ratio metric is at most 1."""
-    for place, rule in enumerate(valid_rules(scenario)):
+    for place, rule in enumerate(list_valid_rules(scenario)):
         key = "above" if rule.above is not None else "below"
         limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.metric in _SHARES else 0
         if limit > 1:
             message = f"{rule.metric} is a share of 100% at most, and {limit:g} is {100 * limit:g}%"
-            yield scenario.problem((*RULES_PATH, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
+            yield scenario.create_problem(
+                (*RULES_PATH, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message
+            )
 
 
-def silences_outlast_sampling(scenario: LintContext) -> Iterator[Problem]:
+def check_absence_limits(scenario: LintContext) -> Iterator[Problem]:
     """Warn of an absence rule whose limit is shorter than the normal time between two samples."""
-    config = scenario.config(ShennongConfig)
+    config = scenario.find_config(ShennongConfig)
     if config is None:
         return
-    for place, rule in enumerate(valid_rules(scenario)):
+    for place, rule in enumerate(list_valid_rules(scenario)):
         if isinstance(rule, AbsenceRule) and rule.above is not None and rule.limits()[0] < config.inspect / SECOND:
             message = (
                 f"a silence of {rule.above} is shorter than the time between samples, {format_duration(config.inspect)} "
                 "(shennong.inspect), so healthy machines can raise this alarm: raise the limit, or sample more often"
             )
-            yield scenario.problem((*RULES_PATH, place, "above"), message)
+            yield scenario.create_problem((*RULES_PATH, place, "above"), message)
 
 
-def some_rule_is_in_force(scenario: LintContext) -> Iterator[Problem]:
+def check_any_rule_active(scenario: LintContext) -> Iterator[Problem]:
     """Warn of monitoring that has no active alarm rule."""
-    config = scenario.config(ShennongConfig)
+    config = scenario.find_config(ShennongConfig)
     if config is None or not scenario.is_valid(("shennong",)):
         return
     if not config.rules:
@@ -143,21 +147,21 @@ def some_rule_is_in_force(scenario: LintContext) -> Iterator[Problem]:
             "monitoring has no alarm rule, so no alarm can fire: add a rule under shennong.rules, such as "
             "{name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 2m}"
         )
-        yield scenario.problem(("shennong",), message, at_key=True)
+        yield scenario.create_problem(("shennong",), message, at_key=True)
     elif config.rule_set is None and all(rule.rule_set is not None for rule in config.rules):
         message = (
             "every alarm rule belongs to a rule set and no set is selected, so no alarm can fire: "
             f"set shennong.rule_set, such as to {config.rules[0].rule_set}"
         )
-        yield scenario.problem(RULES_PATH, message, at_key=True)
+        yield scenario.create_problem(RULES_PATH, message, at_key=True)
 
 
 ERRORS: tuple[LintRule, ...] = (
-    rules_have_samples,
-    windows_have_whole_periods,
-    inhibitions_are_valid,
-    rule_set_has_rules,
-    rules_can_fire,
-    rules_are_fed,
+    check_periods,
+    check_window_multiples,
+    check_inhibitions,
+    check_rule_set,
+    check_ratio_thresholds,
+    check_rule_metrics_measured,
 )
-WARNINGS: tuple[LintRule, ...] = (silences_outlast_sampling, some_rule_is_in_force)
+WARNINGS: tuple[LintRule, ...] = (check_absence_limits, check_any_rule_active)

@@ -30,7 +30,7 @@ from feitian_sim.shennong.messages import (
     Wanted,
 )
 from feitian_sim.shennong.parts import MonitoringContext
-from feitian_sim.shennong.ports import MASTER_PORT, MASTER_ROLE, agent_at
+from feitian_sim.shennong.ports import MASTER_PORT, MASTER_ROLE, format_agent_address
 from feitian_sim.zhongkui.encoding import decode, encode
 
 SERVICE = "shennong"
@@ -193,7 +193,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         for machine in term.agents:
             send_until_answered(
                 self.process.owner,
-                partial(self.process.endpoint.call, agent_at(machine), subscription_list, _CALL_NS),
+                partial(self.process.endpoint.call, format_agent_address(machine), subscription_list, _CALL_NS),
                 SECOND,
                 is_needed=lambda: self.term is term and term.version == subscription_list.version,
                 longest_pause_ns=_LONGEST_PAUSE_NS,

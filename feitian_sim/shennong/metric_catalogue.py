@@ -123,6 +123,6 @@ def list_unbatched(load_kinds: Collection[str]) -> tuple[str, ...]:
     return _UNBATCHED if "read" in load_kinds or "write" in load_kinds else ("disk.latency_s", *_UNBATCHED)
 
 
-def subject_of(metric: str) -> Of:
+def get_subject_type(metric: str) -> Of:
     """Return whether a metric measures machines, disks or processes. Unlisted names are process gauges."""
     return METRICS[metric].of if metric in METRICS else "process"

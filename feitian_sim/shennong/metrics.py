@@ -17,7 +17,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Metric, Tables, largest, ratio
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Metric, Tables, compute_ratio, largest
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.shennong.places import place_of
 from feitian_sim.shennong.truth import (
@@ -26,35 +26,35 @@ from feitian_sim.shennong.truth import (
     FaultSeen,
     JudgedFault,
     Outcome,
-    alarms_of,
-    faults_of,
-    first_suspects_of,
     judge_by_alarms,
     judge_faults,
     match_alarms,
     match_detections,
+    read_alarms,
+    read_faults,
+    read_first_suspects,
     read_rules,
 )
 
 _S_PER_DAY = 86_400.0
 
 
-def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
+def _split_by_fault_kind(tables: Tables) -> dict[str, Tables]:
     """Return a view of the results for each fault kind that occurred or that a rule is meant to detect."""
     if not tables.count("shennong.watched"):
         return {}
-    meant = ",".join(tables.column("shennong.watched", "detects").tolist()).split(",")
-    happened = [fault.kind for fault in faults_of(tables)]
-    return {kind: tables.about_faults(kind) for kind in sorted({*meant, *happened} - {""})}
+    meant = ",".join(tables.read_column("shennong.watched", "detects").tolist()).split(",")
+    happened = [fault.kind for fault in read_faults(tables)]
+    return {kind: tables.restrict_to_fault_kind(kind) for kind in sorted({*meant, *happened} - {""})}
 
 
 def _select_alarms(tables: Tables) -> list[AlarmSeen]:
     """Return the alarms of the rules that claim the selected kind of fault; all alarms if no kind is selected."""
-    alarms = alarms_of(tables)
+    alarms = read_alarms(tables)
     if not tables.fault_kind:
         return alarms
     # A rule also claims a kind that has not occurred.
-    faults = [fault for fault in faults_of(tables) if fault.kind == tables.fault_kind]
+    faults = [fault for fault in read_faults(tables) if fault.kind == tables.fault_kind]
     faults.append(FaultSeen(kind=tables.fault_kind, target="", start_s=0.0, end_s=0.0))
     rules = {
         name for name, rule in read_rules(tables).items() if any(fault.is_claimed_by(rule.detects) for fault in faults)
@@ -62,7 +62,7 @@ def _select_alarms(tables: Tables) -> list[AlarmSeen]:
     return [alarm for alarm in alarms if alarm.rule in rules]
 
 
-def _alarms(tables: Tables) -> list[AlarmSeen]:
+def _list_alarms_after_warmup(tables: Tables) -> list[AlarmSeen]:
     """Return the selected alarms that fired after the warm-up."""
     return [alarm for alarm in _select_alarms(tables) if alarm.fired_s >= tables.warmup_s]
 
@@ -112,7 +112,7 @@ def _classify_by_alarms(tables: Tables) -> _Outcomes:
     return _summarize(tables, judge_by_alarms(tables))
 
 
-def _recall(tables: Tables) -> float | None:
+def _measure_recall(tables: Tables) -> float | None:
     return _classify_by_alarms(tables).detected_ratio
 
 
@@ -129,8 +129,8 @@ def _detect_s(tables: Tables) -> Durations | None:
 
 
 def _measure_root_cause_ratio(tables: Tables) -> float | None:
-    faults = faults_of(tables)
-    suspects = first_suspects_of(tables)
+    faults = read_faults(tables)
+    suspects = read_first_suspects(tables)
     detections = (
         (number, suspects[position].fired_s)
         for position, number in match_detections(suspects, faults)
@@ -141,13 +141,13 @@ def _measure_root_cause_ratio(tables: Tables) -> float | None:
 
 def _count_true_and_false(tables: Tables) -> tuple[int, int]:
     """The numbers of true and of false alarms. The true alarms of one rule for one fault count once."""
-    faults = faults_of(tables)
+    faults = read_faults(tables)
     stuck = [
         alarm
         for alarm in _select_alarms(tables)
         if alarm.fired_s < tables.warmup_s and alarm.resolved_s > tables.warmup_s + GRACE_S
     ]
-    alarms = stuck + _alarms(tables)
+    alarms = stuck + _list_alarms_after_warmup(tables)
     # An alarm that belongs to several faults is attributed to the one that started last.
     fault_of: dict[int, int] = {}
     for position, number in match_alarms(alarms, faults):
@@ -156,36 +156,36 @@ def _count_true_and_false(tables: Tables) -> tuple[int, int]:
     return len(true), len(alarms) - len(fault_of)
 
 
-def _precision(tables: Tables) -> float | None:
+def _measure_precision(tables: Tables) -> float | None:
     true, false = _count_true_and_false(tables)
-    return ratio(true, true + false)
+    return compute_ratio(true, true + false)
 
 
-def _false_alarms(tables: Tables) -> float | None:
+def _measure_false_alarm_rate(tables: Tables) -> float | None:
     machines = largest("machines", "shennong.cost")(tables)
-    return tables.per_s(_count_true_and_false(tables)[1]) * _S_PER_DAY / machines if machines else None
+    return tables.compute_per_s(_count_true_and_false(tables)[1]) * _S_PER_DAY / machines if machines else None
 
 
-def _alarm_count(tables: Tables) -> float | None:
-    return float(len(_alarms(tables))) if tables.count("shennong.watched") else None
+def _measure_alarm_count(tables: Tables) -> float | None:
+    return float(len(_list_alarms_after_warmup(tables))) if tables.count("shennong.watched") else None
 
 
-def _cpu_per_machine(tables: Tables) -> float | None:
-    spent_s, machines = tables.growth("shennong.cost", "cpu_s"), largest("machines", "shennong.cost")(tables)
-    return None if spent_s is None or not machines else tables.per_s(spent_s) / machines
+def _measure_cpu_per_machine(tables: Tables) -> float | None:
+    spent_s, machines = tables.measure_growth("shennong.cost", "cpu_s"), largest("machines", "shennong.cost")(tables)
+    return None if spent_s is None or not machines else tables.compute_per_s(spent_s) / machines
 
 
 def _compute_send_rate(tables: Tables) -> float | None:
-    sent = tables.growth("shennong.cost", "sent_bytes")
-    return None if sent is None else tables.per_s(sent)
+    sent = tables.measure_growth("shennong.cost", "sent_bytes")
+    return None if sent is None else tables.compute_per_s(sent)
 
 
-def _lag_s(tables: Tables) -> float | None:
-    lag_s, arrived = tables.growth("shennong.cost", "lag_s"), tables.growth("shennong.cost", "arrived")
+def _measure_lag_s(tables: Tables) -> float | None:
+    lag_s, arrived = tables.measure_growth("shennong.cost", "lag_s"), tables.measure_growth("shennong.cost", "arrived")
     return None if lag_s is None or not arrived else lag_s / arrived
 
 
-_FAULT_KINDS = Kinds("fault", _by_fault_kind)
+_FAULT_KINDS = Kinds("fault", _split_by_fault_kind)
 
 LEADERSHIP = Leadership(
     system="shennong", title="Shennong", services=("shennong", "shennong.monitor", "shennong.analysis")
@@ -199,7 +199,7 @@ METRICS: tuple[Metric, ...] = (
         "for an earlier fault of the same place. Faults that no rule's detects covers are left out, unless a rule has no "
         "detects. The same holds for one kind of faults ([disk-slow] after the name), so a kind that no rule covers has "
         "no value. A lower bound where a fault is open (shennong.detect_s). Each target of a fault counts separately.",
-        _recall,
+        _measure_recall,
         kinds=_FAULT_KINDS,
         label="faults detected",
         category="share",
@@ -240,7 +240,7 @@ METRICS: tuple[Metric, ...] = (
         "to 5 minutes after the end, before the rule has seen the part recover and before a fault that it does not "
         "cover. The true alarms of one rule for one fault count once. A false alarm of the warm-up counts if it keeps "
         "firing. For one kind of faults: of the alarms of rules meant for this kind, as is a rule without detects.",
-        _precision,
+        _measure_precision,
         kinds=_FAULT_KINDS,
         label="alarm precision",
         category="share",
@@ -252,7 +252,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Alarms that were not true (shennong.precision_ratio) per day, over the number of machines that are watched. For "
         "one kind of faults: those of rules meant for this kind.",
-        _false_alarms,
+        _measure_false_alarm_rate,
         kinds=_FAULT_KINDS,
         label="false alarms per machine-day",
         category="rate",
@@ -263,7 +263,7 @@ METRICS: tuple[Metric, ...] = (
         "shennong.alarms_count",
         "",
         "Number of shennong.alarm_fired facts after the warm-up. For one kind of faults: of rules meant for this kind.",
-        _alarm_count,
+        _measure_alarm_count,
         kinds=_FAULT_KINDS,
         label="alarms fired",
         category="total",
@@ -284,7 +284,7 @@ METRICS: tuple[Metric, ...] = (
         "cores",
         "CPU time that monitoring spent in the simulation, on agents and servers, after the warm-up: per second "
         "and machine that is watched (shennong.cost).",
-        _cpu_per_machine,
+        _measure_cpu_per_machine,
         label="monitoring CPU per machine",
         category="rate",
         better="lower",
@@ -303,7 +303,7 @@ METRICS: tuple[Metric, ...] = (
         "shennong.delivery_delay_s",
         "s",
         "Mean time from a sample to its arrival at the subscriber, over all messages after the warm-up (shennong.cost).",
-        _lag_s,
+        _measure_lag_s,
         label="monitoring delivery delay",
         category="duration",
         better="lower",
@@ -315,5 +315,5 @@ METRICS: tuple[Metric, ...] = (
 def list_periods(tables: Tables) -> Iterator[Period]:
     """Yield the periods without a leader, and those in which some alarm fired."""
     yield from LEADERSHIP.list_periods(tables)
-    firing = [(alarm.fired_s, alarm.resolved_s) for alarm in alarms_of(tables)]
+    firing = [(alarm.fired_s, alarm.resolved_s) for alarm in read_alarms(tables)]
     yield from join_periods("shennong", "alarms firing", Effect.DETECTION, firing)

@@ -27,7 +27,7 @@ from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State, map_inhibi
 from feitian_sim.shennong.client import notify
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, RuleLoaded, RulesEvaluated
 from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, Event, ListAlarms, Subscription, Wanted
-from feitian_sim.shennong.metric_catalogue import subject_of
+from feitian_sim.shennong.metric_catalogue import get_subject_type
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, MONITOR_PORT, MONITOR_ROLE
 from feitian_sim.shennong.rules.rule import Rule, Seen
@@ -124,9 +124,9 @@ class MonitorServer(Subscriber[MonitorTerm]):
         now_ns = self.sim.now
         # Samples are old when this process was paused, or has waited for the master to keep its subscription.
         table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
-        idle = self._roster.idle(AGENT_ROLE)
+        idle = self._roster.list_idle_machines(AGENT_ROLE)
         if ends_period:
-            table.excuse(self.reporting.positions(idle), now_ns)
+            table.excuse(self.reporting.list_positions(idle), now_ns)
         period_start_ns = now_ns - self._evaluation_periods[table.subscription.name]
         for rule in term.rules[table.subscription.name]:
             earlier = [reading for reading in term.readings.get(rule.name, ()) if reading.now_ns > period_start_ns]
@@ -192,9 +192,9 @@ class MonitorServer(Subscriber[MonitorTerm]):
         That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
         before that, missing samples mean nothing.
         """
-        wait_ns = self.until_sampled_ns(table.subscription.period_ns)
-        ends_period = wait_ns == self.until_sampled_ns(self._evaluation_periods[table.subscription.name])
-        self.process.later(wait_ns, self._on_samples_due, term, table, ends_period)
+        wait_ns = self.compute_sample_wait_ns(table.subscription.period_ns)
+        ends_period = wait_ns == self.compute_sample_wait_ns(self._evaluation_periods[table.subscription.name])
+        self.process.call_later(wait_ns, self._on_samples_due, term, table, ends_period)
 
     # Becoming the leader
 
@@ -219,7 +219,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
             self._publish(term, alarm)
         for name, rules in self._by_period.items() if self.sim.facts.wants(RuleLoaded) else ():
             for rule in rules:
-                subjects = " ".join(self.reporting.column(list_wanted(rule)[0]).subjects.names)
+                subjects = " ".join(self.reporting.ensure_column(list_wanted(rule)[0]).subjects.names)
                 inhibitors = " ".join(map_inhibitors(self._rules)[rule.name])
                 condition = rule.for_, rule.limits()[1], rule.above is not None
                 self.sim.emit(RuleLoaded(self.process.address, name, rule.name, subjects, inhibitors, *condition))
@@ -240,11 +240,11 @@ class MonitorServer(Subscriber[MonitorTerm]):
 
     def _is_stale(self, term: MonitorTerm, machine: str) -> bool:
         """Whether rules expect samples of a machine, and none has arrived recently."""
-        (position,) = self.reporting.positions([machine])
+        (position,) = self.reporting.list_positions([machine])
         stale = [
             self.sim.now - last_ns > _FRESH_PERIODS * table.subscription.period_ns
             for table in term.tables.values()
-            if (last_ns := table.last_sample_ns(position)) is not None
+            if (last_ns := table.get_last_sample_ns(position)) is not None
         ]
         return bool(stale) and all(stale)
 
@@ -269,9 +269,9 @@ class AlarmFacts:
 
 def list_wanted(rule: Rule) -> tuple[Wanted, ...]:
     """The metrics that a rule needs from the agents."""
-    subject_type = subject_of(rule.metric)
+    subject_type = get_subject_type(rule.metric)
     return tuple(
-        Wanted(metric, rule.where if subject_of(metric) == subject_type else "*", rule.aggregate)
+        Wanted(metric, rule.where if get_subject_type(metric) == subject_type else "*", rule.aggregate)
         for metric in rule.metrics
     )
 

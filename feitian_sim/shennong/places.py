@@ -31,7 +31,7 @@ def place_of(part: str) -> str:
     return f"{rack}/{machine}" if machine else str(rack)
 
 
-def places_around(place: str) -> tuple[str, ...]:
+def list_enclosing_places(place: str) -> tuple[str, ...]:
     """Return a location and those that contain it: ``r3/m12``, ``r3`` and the empty name (the cluster)."""
     rack = place.partition("/")[0]
     return tuple(dict.fromkeys((place, rack, "")))
@@ -39,7 +39,7 @@ def places_around(place: str) -> tuple[str, ...]:
 
 def selects(where: str, part: str) -> bool:
     """Return whether the glob pattern ``where`` matches the component's name, role, machine or rack."""
-    around = (part, part.rpartition("@")[0], *places_around(place_of(part)))
+    around = (part, part.rpartition("@")[0], *list_enclosing_places(place_of(part)))
     return any(fnmatchcase(name, where) for name in around)
 
 

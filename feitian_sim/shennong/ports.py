@@ -13,6 +13,6 @@ ANALYSIS_ROLE = "shennong.analysis"
 AGENT_ROLE = "shennong.agent"
 
 
-def agent_at(machine: str) -> str:
+def format_agent_address(machine: str) -> str:
     """The address of a machine's agent."""
     return f"tcp://{machine}:{AGENT_PORT}"

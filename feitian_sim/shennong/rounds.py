@@ -126,7 +126,7 @@ class Rounds:
                     agent.owner.run(self._read_late, agent)
                 continue
             notes, cpu_ns = agent.read()
-            way_ns = self._way_ns(agent.machine, notes, open_to)
+            way_ns = self._compute_longest_delay_ns(agent.machine, notes, open_to)
             if way_ns < 0:
                 agent.send(notes, cpu_ns)
                 continue
@@ -142,7 +142,7 @@ class Rounds:
         del self._late[agent]
         agent.send(*agent.read())
 
-    def _way_ns(self, machine: Machine, notes: Notes, open_to: dict[str, Receiver]) -> int:
+    def _compute_longest_delay_ns(self, machine: Machine, notes: Notes, open_to: dict[str, Receiver]) -> int:
         """Return the longest network delay of the messages, or -1 if they might be queued or lost."""
         if not self._batched or machine.cpu.busy >= machine.cpu.cores:
             return -1

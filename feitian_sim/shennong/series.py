@@ -39,19 +39,19 @@ class Reporting:
         self._positions = {name: position for position, (name, _) in enumerate(machines)}
         self._columns: dict[tuple[str, str], Column] = {}
 
-    def positions(self, names: Iterable[str]) -> list[int]:
+    def list_positions(self, names: Iterable[str]) -> list[int]:
         """Return the index of each named machine."""
         return [self._positions[name] for name in names]
 
-    def column(self, wanted: Wanted) -> Column:
+    def ensure_column(self, wanted: Wanted) -> Column:
         """Return the monitored entities that a subscribed metric selects, grouped by machine."""
         key = (wanted.metric, wanted.where)
         if key not in self._columns:
-            named = [self.subjects(number, *key) for number in range(len(self.machines))]
+            named = [self.select_subjects(number, *key) for number in range(len(self.machines))]
             self._columns[key] = Column(self.machines, named, self._kinds)
         return self._columns[key]
 
-    def subjects(self, machine: int, metric: str, where: str) -> list[str]:
+    def select_subjects(self, machine: int, metric: str, where: str) -> list[str]:
         """Return the entities on one machine that report ``metric`` and match the pattern ``where``."""
         return [name for name in self._subjects_on(machine, metric) if selects(where, name)]
 
@@ -84,7 +84,7 @@ class SeriesTable:
 
     def __init__(self, subscription: Subscription, reporting: Reporting) -> None:
         self.subscription = subscription
-        self._columns = {wanted: reporting.column(wanted) for wanted in subscription.wanted}
+        self._columns = {wanted: reporting.ensure_column(wanted) for wanted in subscription.wanted}
         self._counts = counts = sum(
             (column.counts for column in self._columns.values()), np.zeros(len(reporting.machines), dtype=np.int64)
         )
@@ -92,7 +92,7 @@ class SeriesTable:
         ends = np.cumsum(counts)
         self._starts: list[int] = (ends - counts).tolist()
         self._ends: list[int] = ends.tolist()
-        self._rows = self._rows_of(ends - counts)
+        self._rows = self._compute_metric_rows(ends - counts)
         self._values: Floats = np.full(int(ends[-1]) if len(ends) else 0, np.nan)
         self._last_seen_ns: Ints = np.zeros(len(reporting.machines), dtype=np.int64)
         # For the subjects of one metric, their positions in another metric of the same rule.
@@ -100,12 +100,14 @@ class SeriesTable:
         # The incarnation and the number of the last message of each machine.
         self._last: dict[int, tuple[int, int]] = {}
         clocks = next((rows for wanted, rows in self._rows.items() if wanted.metric == CLOCK), None)
-        self._clock_row = dict(zip(self._machines_of(CLOCK), clocks.tolist(), strict=True)) if clocks is not None else {}
+        self._clock_row = (
+            dict(zip(self._list_subject_machines(CLOCK), clocks.tolist(), strict=True)) if clocks is not None else {}
+        )
 
-    def _machines_of(self, metric: str) -> list[int]:
+    def _list_subject_machines(self, metric: str) -> list[int]:
         return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.metric == metric)
 
-    def _rows_of(self, starts: Ints) -> Mapping[Wanted, Ints]:
+    def _compute_metric_rows(self, starts: Ints) -> Mapping[Wanted, Ints]:
         """Map each metric to the table rows of its monitored entities, given each machine's first row."""
         rows, next_rows = {}, starts.copy()
         for wanted, column in self._columns.items():
@@ -138,7 +140,7 @@ class SeriesTable:
         """Treat these machines as seen at ``now_ns``, so that their missing samples raise no alarm."""
         self._last_seen_ns[list(machines)] = now_ns
 
-    def last_sample_ns(self, machine: int) -> int | None:
+    def get_last_sample_ns(self, machine: int) -> int | None:
         """Return when a machine's last samples arrived: 0 before the first, None if none are expected."""
         return int(self._last_seen_ns[machine]) if self._counts[machine] else None
 

@@ -69,7 +69,7 @@ class Subscriber(ElectedServer[Term]):
 
     def subscribe(self, term: Term, start: Callable[[SeriesTable], object]) -> None:
         """Send a new leader's subscriptions to the master; as each is stored, call ``start`` with its table."""
-        finder = LeaderFinder(self.process.endpoint, self._masters.directory_on(self.machine))
+        finder = LeaderFinder(self.process.endpoint, self._masters.create_directory(self.machine))
         for table in term.tables.values():
             send_until_answered(
                 self.process.owner,
@@ -79,7 +79,7 @@ class Subscriber(ElectedServer[Term]):
                 is_needed=lambda: self.term is term,
             )
 
-    def until_sampled_ns(self, period_ns: int) -> int:
+    def compute_sample_wait_ns(self, period_ns: int) -> int:
         """Return the time until the samples of the current period are complete and can be read."""
         return period_ns - (self.sim.now + self._ahead_ns) % period_ns
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import Choice, ComponentKind, LoadKind, Subsystem, every_server, one_per_rack
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
 
 SHENNONG = Subsystem(
@@ -20,10 +20,10 @@ SHENNONG = Subsystem(
             "shennong.recall_ratio", "Faults detected", note="Faults detected: each target of a fault counts separately."
         ),
         SummaryRow("shennong.detect_s.p50", "Median time to detect"),
-        if_positive("shennong.false_alarms_per_machine_day", "False alarms per machine-day"),
+        show_if_positive("shennong.false_alarms_per_machine_day", "False alarms per machine-day"),
     ),
     build="feitian_sim.shennong.wiring:ShennongCell",
-    invariants="feitian_sim.shennong.invariants:invariants",
+    invariants="feitian_sim.shennong.invariants:create_invariants",
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("servers", place=3, has_first_leader=True),

@@ -31,7 +31,7 @@ from typing import Any, NamedTuple
 from feitian_sim.kernel.fault_traits import find_traits
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.shennong.metric_catalogue import METRICS
-from feitian_sim.shennong.places import are_two_disks, place_of, places_around
+from feitian_sim.shennong.places import are_two_disks, list_enclosing_places, place_of
 
 #: Time after the end of a fault in which an alarm still belongs to it, seconds. Source: own choice: alerts of Prometheus
 #: must usually hold for 5 minutes (``for: 5m``), and what ended at once can only be noticed afterwards.
@@ -124,41 +124,43 @@ def read_rules(tables: Tables) -> dict[str, RuleSeen]:
     """Return the rules of a run by name."""
     return {
         rule: RuleSeen(frozenset(filter(None, kinds.split(","))), period_s, is_of_service=metric not in METRICS)
-        for rule, kinds, period_s, metric in _rows(tables, "shennong.watched", "rule", "detects", "period_s", "metric")
+        for rule, kinds, period_s, metric in _read_rows(
+            tables, "shennong.watched", "rule", "detects", "period_s", "metric"
+        )
     }
 
 
-def faults_of(tables: Tables) -> list[FaultSeen]:
+def read_faults(tables: Tables) -> list[FaultSeen]:
     """Return a run's faults in start order, excluding planned operations and faults of client machines."""
-    ends = _ends(tables, "faults.ended", "fault", "target")
-    zones = tuple(zone for (zone,) in _rows(tables, "hardware.zone_installed", "zone"))
-    found = [
+    ends = _group_end_times(tables, "faults.ended", "fault", "target")
+    zones = tuple(zone for (zone,) in _read_rows(tables, "hardware.zone_installed", "zone"))
+    faults = [
         FaultSeen(kind, target, time_s, _end(ends, fault, target), zones)
-        for fault, kind, target, time_s in _rows(tables, "faults.started", "fault", "kind", "target", "time_s")
+        for fault, kind, target, time_s in _read_rows(tables, "faults.started", "fault", "kind", "target", "time_s")
         if not find_traits(kind).is_planned
     ]
-    found = list(_mark_crashes(tables, found))
-    found += _bad_releases(tables)
-    found.sort(key=lambda fault: fault.start_s)
-    return [fault for fault in found if not all(place.partition("/")[0] == CLIENT_RACK for place in fault.places)]
+    faults = list(_mark_crashes(tables, faults))
+    faults += _read_bad_releases(tables)
+    faults.sort(key=lambda fault: fault.start_s)
+    return [fault for fault in faults if not all(place.partition("/")[0] == CLIENT_RACK for place in fault.places)]
 
 
 def _mark_crashes(tables: Tables, faults: Sequence[FaultSeen]) -> Iterator[FaultSeen]:
     """Yield the faults, each with whether it crashed the machine of its target."""
     crashes_s: dict[tuple[str, str], list[float]] = {}
-    for machine, cause, time_s in _rows(tables, "hardware.machine_crashed", "machine", "cause", "time_s"):
+    for machine, cause, time_s in _read_rows(tables, "hardware.machine_crashed", "machine", "cause", "time_s"):
         crashes_s.setdefault((machine, cause), []).append(time_s)
     for fault in faults:
         times_s = crashes_s.get((place_of(fault.target), fault.kind), ())
         yield replace(fault, has_crashed_machine=any(fault.start_s <= time_s <= fault.end_s for time_s in times_s))
 
 
-def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
+def _read_bad_releases(tables: Tables) -> Iterator[FaultSeen]:
     """Yield one fault per process that runs a bad release, lasting until another release is installed."""
-    bad = list(_rows(tables, "dayu.bad_release", "module", "version", "role"))
+    bad = list(_read_rows(tables, "dayu.bad_release", "module", "version", "role"))
     since_s: dict[tuple[str, str], float] = {}
     for machine, role, version, time_s in (
-        _rows(tables, "dayu.installed", "machine", "role", "version", "time_s") if bad else ()
+        _read_rows(tables, "dayu.installed", "machine", "role", "version", "time_s") if bad else ()
     ):
         started_s = since_s.pop((role, machine), None)
         if started_s is not None:
@@ -169,10 +171,10 @@ def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
         yield FaultSeen(BAD_RELEASE, f"{role}@{machine}", started_s, math.inf)
 
 
-def alarms_of(tables: Tables) -> list[AlarmSeen]:
+def read_alarms(tables: Tables) -> list[AlarmSeen]:
     """The alarms of a run, in the order in which they were raised."""
     rules = read_rules(tables)
-    ends = _ends(tables, "shennong.alarm_resolved", "rule", "subject")
+    ends = _group_end_times(tables, "shennong.alarm_resolved", "rule", "subject")
     return [
         AlarmSeen(
             rule=rule,
@@ -183,7 +185,7 @@ def alarms_of(tables: Tables) -> list[AlarmSeen]:
             sampled_s=since_s - rules[rule].period_s,
             is_of_service=rules[rule].is_of_service,
         )
-        for rule, subject, time_s, since_s in _rows(
+        for rule, subject, time_s, since_s in _read_rows(
             tables, "shennong.alarm_fired", "rule", "subject", "time_s", "since_s"
         )
     ]
@@ -212,15 +214,15 @@ def judge_faults(
 
 def judge_by_alarms(tables: Tables) -> list[JudgedFault]:
     """Return the faults of a run with their outcomes: the source of recall, missed faults and the time to detect."""
-    alarms = [alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s]
-    faults = faults_of(tables)
+    alarms = [alarm for alarm in read_alarms(tables) if alarm.fired_s >= tables.warmup_s]
+    faults = read_faults(tables)
     detections = ((number, alarms[position].fired_s) for position, number in match_detections(alarms, faults))
     return list(judge_faults(tables, faults, detections))
 
 
-def first_suspects_of(tables: Tables) -> list[AlarmSeen]:
+def read_first_suspects(tables: Tables) -> list[AlarmSeen]:
     """Return the components that diagnosis ranked first, each represented as an alarm."""
-    reported = _rows(tables, "shennong.diagnosed", "part", "rank", "time_s")
+    reported = _read_rows(tables, "shennong.diagnosed", "part", "rank", "time_s")
     return [AlarmSeen("", part, time_s, time_s, frozenset()) for part, rank, time_s in reported if rank == 1]
 
 
@@ -296,21 +298,21 @@ def _find_related_faults(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen
     for number, fault in enumerate(faults):
         for place in fault.places:
             at.setdefault(place, []).append(number)
-            for around in places_around(place):
+            for around in list_enclosing_places(place):
                 within.setdefault(around, []).append(number)
     for position, alarm in enumerate(alarms):
         place = place_of(alarm.subject)
-        near = [number for around in places_around(place) for number in at.get(around, ())]
+        near = [number for around in list_enclosing_places(place) for number in at.get(around, ())]
         if alarm.is_of_service and alarm.detects:
             near += [number for number, fault in enumerate(faults) if fault.is_claimed_by(alarm.detects)]
         numbers = dict.fromkeys((*near, *within.get(place, ())))
         yield position, [number for number in numbers if not are_two_disks(alarm.subject, faults[number].target)]
 
 
-def _ends(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[float]]:
+def _group_end_times(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[float]]:
     """Return the times of the ``kind`` facts, latest first, grouped by the columns ``names``."""
     ends: dict[tuple[str, ...], list[float]] = {}
-    for *what, time_s in _rows(tables, kind, *names, "time_s"):
+    for *what, time_s in _read_rows(tables, kind, *names, "time_s"):
         ends.setdefault(tuple(what), []).insert(0, time_s)
     return ends
 
@@ -320,7 +322,7 @@ def _end(ends: dict[tuple[str, ...], list[float]], *what: str) -> float:
     return ends[what].pop() if ends.get(what) else math.inf
 
 
-def _rows(tables: Tables, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
+def _read_rows(tables: Tables, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
     """Yield a tuple of the columns ``names`` for each fact of this kind."""
     columns = tables.columns(kind)
     if columns:

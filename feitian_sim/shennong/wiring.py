@@ -29,7 +29,7 @@ from feitian_sim.shennong.monitor import AlarmFacts, MonitorServer
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
 from feitian_sim.shennong.rounds import Rounds
-from feitian_sim.shennong.rules import rules_in_force
+from feitian_sim.shennong.rules import build_active_rules
 
 #: Interval of agent heartbeats. They have no timeout: they only reveal a master that does not know the agent.
 _BEAT_NS = 10 * SECOND
@@ -51,8 +51,8 @@ class ShennongCell:
             context.election(service.SERVICE, service.ELECTION, config.session) for service in (master, monitor, analysis)
         )
         #: Where others learn which monitor serves, and which process of the analysis service.
-        self.monitor_on = of_monitor.directory_on
-        self.analysis_on = of_analysis.directory_on
+        self.monitor_on = of_monitor.create_directory
+        self.analysis_on = of_analysis.create_directory
         watched = context.machines(AGENT_ROLE)
         rounds = Rounds(sim, kuafu, datacenter.network, config.inspect, batched=config.batched)
         parts = MonitoringContext(
@@ -70,7 +70,7 @@ class ShennongCell:
         self.active_master = ActiveLeader(datacenter, self.masters)
         self.agents = [AgentServer(parts, machine, number, self.active_master) for number, machine in enumerate(watched)]
         reporting = build_reporting(self.agents)
-        self._rules = rules = rules_in_force(config.rules, context.policy, config.rule_set)
+        self._rules = rules = build_active_rules(config.rules, context.policy, config.rule_set)
         alarms = AlarmFacts(sim)
         self.monitors = context.servers(
             MONITOR_ROLE,
@@ -158,7 +158,7 @@ class ShennongCell:
             if agent.process.alive:
                 agent.take(term.list_subscriptions())
                 for address in dict.fromkeys(followed.address for followed in self._first.values()):
-                    agent.process.endpoint.know(address)
+                    agent.process.endpoint.preload_connection(address)
 
     @cached_property
     def _dependencies(self) -> Dependencies:
@@ -167,7 +167,7 @@ class ShennongCell:
             name
             for agent in self.agents
             for metric in ("machine.cpu_busy_ratio", "disk.busy_ratio", "process.up")
-            for name in agent.inspector.subjects(metric)
+            for name in agent.inspector.list_subjects(metric)
         ]
         by_role: dict[str, list[str]] = {}
         for name in subjects:

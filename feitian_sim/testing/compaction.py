@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.services.ots.partition.compaction_policies import Compaction, CompactionPolicy
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 
@@ -37,10 +37,10 @@ class ModelPartition:
 
     def flush(self, size_bytes: int, low: int = 0, high: int = KEYS) -> None:
         """Flush a memtable with keys from ``low`` to ``high``, then compact until the policy is done."""
-        for _ in self.merges_after(size_bytes, low, high):
+        for _ in self.flush_stepwise(size_bytes, low, high):
             pass
 
-    def merges_after(self, size_bytes: int, low: int, high: int) -> Iterator[Compaction]:
+    def flush_stepwise(self, size_bytes: int, low: int, high: int) -> Iterator[Compaction]:
         """Flush like :meth:`flush`, but yield each merge before applying it."""
         self._runs += 1
         self._add(0, self._runs, low, high, size_bytes)
@@ -59,7 +59,7 @@ class ModelPartition:
         """Write amplification: bytes written per byte flushed from memtables."""
         return self.written_bytes / self.flushed_bytes
 
-    def level_bytes(self) -> Sequence[int]:
+    def sum_level_bytes(self) -> Sequence[int]:
         """Bytes in each level."""
         deepest = max(file.level for file in self.files)
         return [sum(file.size_bytes for file in self.files if file.level == level) for level in range(deepest + 1)]
@@ -94,7 +94,7 @@ class ModelPartition:
             self._add(chosen.level, chosen.run, start, end, size_bytes // count)
 
 
-@exclusive()
+@hold_process_lock()
 def check_compaction_policy(policy: CompactionPolicy) -> None:
     """Check a policy on 100 memtable flushes, half of which cover only part of the key range."""
     draw = Simulation(seed=1).stream("testing.compaction")
@@ -104,7 +104,7 @@ def check_compaction_policy(policy: CompactionPolicy) -> None:
         if number % 2:
             low = int(KEYS * draw.uniform())
             high = low + 1 + int(KEYS * draw.uniform())
-        for chosen in partition.merges_after(64 << 20, low, high):
+        for chosen in partition.flush_stepwise(64 << 20, low, high):
             assert chosen == policy.choose(tuple(partition.files)), "the same files give different choices"
             _check_ages(chosen, partition.files)
     assert policy.level_of(0) <= policy.level_of(1 << 40), "more data lies in a newer level than less"

@@ -10,13 +10,13 @@ from feitian_sim.kernel import MIB, ScenarioError, Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.recovery.repair_plan import PieceRepair, RepairPlan, route_and_check
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 
 #: Sets of losses that are tried, of each size.
 _SETS = 100
 
 
-@exclusive()
+@hold_process_lock()
 def check_erasure_code(code: Redundancy) -> None:
     """Raise AssertionError if an erasure code breaks a rule, for a sample of the sets of missing pieces.
 
@@ -56,7 +56,7 @@ def _check_piece(code: Redundancy, piece: int, missing: int, order: list[int]) -
     return True
 
 
-@exclusive()
+@hold_process_lock()
 def check_repair_plan(plan: RepairPlan) -> None:
     """Raise AssertionError if a repair plan breaks a rule, for 1 to 20 helpers in several layouts and piece sizes.
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from copy import deepcopy
 
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.runtime.failure_detector import DetectionPolicy, FailureDetector
 
 _STEADY, _LOSSY, _RETURNS, _ABSENT = range(4)
 
 
-@exclusive()
+@hold_process_lock()
 def check_detection_policy(policy: DetectionPolicy, every_ns: int = 3 * SECOND) -> None:
     """Check a detector on four servers: one is punctual, one loses heartbeats, one stops and returns, one sends none.
 
@@ -19,13 +19,13 @@ def check_detection_policy(policy: DetectionPolicy, every_ns: int = 3 * SECOND) 
     only on the input. ``every_ns``: the heartbeat period.
     """
     try:
-        first, second = _deaths(deepcopy(policy), every_ns), _deaths(deepcopy(policy), every_ns)
+        first, second = _simulate_deaths(deepcopy(policy), every_ns), _simulate_deaths(deepcopy(policy), every_ns)
     except ScenarioError as error:
         raise AssertionError(str(error)) from None
     assert first == second, "two copies decide differently on the same input: keep state in the object"
 
 
-def _deaths(policy: DetectionPolicy, every_ns: int) -> list[tuple[int, int]]:
+def _simulate_deaths(policy: DetectionPolicy, every_ns: int) -> list[tuple[int, int]]:
     """Return when each server was declared dead, with ten scans in each period."""
     scan_ns = every_ns // 10
     detector = FailureDetector(4, 100 * every_ns, scan_ns, 0, policy, every_ns)

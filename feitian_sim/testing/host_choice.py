@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel import GIB, Simulation
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.services.ecs.placement import Capacity, HostPolicy, HostTable, Need, Placer
 
 _NEEDS = (
@@ -23,11 +23,11 @@ _NEEDS = (
 _DRAWS = (0.0, 0.3, 0.999999)
 
 
-@exclusive()
+@hold_process_lock()
 def check_host_policy(policy: HostPolicy) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`HostPolicy`."""
     for filled in range(0, 60, 6):
-        hosts = _hosts(filled)
+        hosts = _build_hosts(filled)
         for need in _NEEDS:
             fitting = hosts.can_fit(need)
             only_last = np.zeros(len(hosts), dtype=np.bool_)
@@ -62,7 +62,7 @@ def _check_choice(
 
 
 def _check_in_placer(policy: HostPolicy) -> None:
-    hosts = _hosts(0)
+    hosts = _build_hosts(0)
     whole = hosts.free.copy()
     placer = Placer(hosts, policy, Simulation(seed=1).stream("testing.host_choice"))
     placed = []
@@ -80,7 +80,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
     assert np.array_equal(hosts.free, whole), f"{policy!r}: not all allocated resources were freed"
 
 
-def _hosts(filled: int) -> HostTable:
+def _build_hosts(filled: int) -> HostTable:
     """Build a table of eight hosts of different sizes, with up to ``filled`` VMs placed on them."""
     hosts = HostTable()
     for number in range(8):

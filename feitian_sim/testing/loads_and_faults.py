@@ -11,12 +11,12 @@ from feitian_sim.faults.fault_context import FaultContext
 from feitian_sim.faults.timing import draw_duration_ns
 from feitian_sim.kernel import SECOND, Simulation, Stream
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.plugins.custom_items import instantiate
 
 
-@exclusive()
+@hold_process_lock()
 def check_load(scenario: str | Path, overrides: Iterable[str] = ()) -> None:
     """Check the custom loads of a scenario file. ``overrides`` are ``key=value``, as for ``--set``.
 
@@ -24,11 +24,11 @@ def check_load(scenario: str | Path, overrides: Iterable[str] = ()) -> None:
     """
     tables = _run_twice(scenario, tuple(overrides))
     assert tables.count("workloads.custom_load"), "the scenario has no load whose kind is file.py:Class"
-    for name in tables.column("workloads.custom_load", "load"):
+    for name in tables.read_column("workloads.custom_load", "load"):
         assert tables.count("workloads.request", load=name, ok=True), f"no request of the load {name} succeeded"
 
 
-@exclusive()
+@hold_process_lock()
 def check_fault(scenario: str | Path, overrides: Iterable[str] = ()) -> None:
     """Check the custom faults of a scenario file. ``overrides`` are ``key=value``, as for ``--set``.
 
@@ -46,11 +46,11 @@ def check_fault(scenario: str | Path, overrides: Iterable[str] = ()) -> None:
         sim, target = platform.sim, targets[fault.kind]
         context = FaultContext(sim, platform.datacenter, platform.daemons, platform.context.leaders, kuafu=platform.kuafu)
 
-        def streams(entity: str, purpose: str, sim: Simulation = sim) -> Stream:
+        def create_stream(entity: str, purpose: str, sim: Simulation = sim) -> Stream:
             return sim.stream("testing.fault", entity, purpose)
 
-        before, held_ns = _measure_state(context), draw_duration_ns(fault.lasting, target, streams) or SECOND
-        undos = [fault.inject(context, target, streams) for _ in range(2)]
+        before, held_ns = _measure_state(context), draw_duration_ns(fault.lasting, target, create_stream) or SECOND
+        undos = [fault.inject(context, target, create_stream) for _ in range(2)]
         assert all(undo is None or callable(undo) for undo in undos), "inject must return a function, or None"
         sim.run_until(held_ns)
         for undo in filter(None, undos):
@@ -65,7 +65,7 @@ def _measure_state(context: FaultContext) -> dict[str, object]:
     return {
         **{machine.name: (machine.up, machine.slow_factor) for machine in machines},
         **{disk.name: (disk.is_serving, disk.slow_factor) for machine in machines for disk in machine.disks},
-        **{link: tuple(context.link_effects.of(link)) for link in context.places().links},
+        **{link: tuple(context.link_effects.list_values(link)) for link in context.places().links},
     }
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SECOND, Simulation
 from feitian_sim.kuafu import ClientPolicy, ClientPolicyConfig
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.runtime.admission import AdmissionPolicy, Waiting
 
 _OPERATIONS = 300
@@ -19,7 +19,7 @@ _MAX_ATTEMPTS = 10_000
 _NOT_DETERMINISTIC = "two copies decide differently on the same input: keep state in the object, and use no random module"
 
 
-@exclusive()
+@hold_process_lock()
 def check_client_policy(policy: ClientPolicy, config: ClientPolicyConfig | None = None) -> None:
     """Check a client policy through an outage and after it. ``config``: the client's keys; default ``deadline: 2s``.
 
@@ -27,10 +27,10 @@ def check_client_policy(policy: ClientPolicy, config: ClientPolicyConfig | None 
     again after the outage, and the decisions depend only on the input and ``self.stream``.
     """
     config = config or ClientPolicyConfig.model_validate({"deadline": "2s"})
-    assert _operations(deepcopy(policy), config) == _operations(deepcopy(policy), config), _NOT_DETERMINISTIC
+    assert _run_operations(deepcopy(policy), config) == _run_operations(deepcopy(policy), config), _NOT_DETERMINISTIC
 
 
-def _operations(policy: ClientPolicy, config: ClientPolicyConfig) -> list[int]:
+def _run_operations(policy: ClientPolicy, config: ClientPolicyConfig) -> list[int]:
     """Run operations in turn, of which the middle third meets an outage. Return the time at which each ended."""
     policy.configure(config, Simulation(seed=1).stream("testing.client_policy"))
     ended, now_ns, has_recovered = [], 0, False
@@ -66,7 +66,7 @@ def _check_time(method: str, value: object, lowest: int, highest: int) -> None:
     assert lowest <= value <= highest, f"{method} returned {value}, but the deadline allows only {lowest} to {highest}"
 
 
-@exclusive()
+@hold_process_lock()
 def check_admission_policy(policy: AdmissionPolicy) -> None:
     """Check an admission policy on a queue that grows and then drains.
 
@@ -82,9 +82,9 @@ def _list_served_requests(policy: AdmissionPolicy) -> list[int]:
     served: list[int] = []
 
     def call_policy(method: str, *arguments: Any) -> Any:
-        before = _state(waiting)
+        before = _snapshot_queue(waiting)
         answer = getattr(policy, method)(*arguments)
-        assert _state(waiting) == before, f"{method} changes the queue: it must only read its arguments"
+        assert _snapshot_queue(waiting) == before, f"{method} changes the queue: it must only read its arguments"
         assert method == "select" or type(answer) is bool, f"{method} must return True or False; found {answer!r}"
         return answer
 
@@ -106,5 +106,5 @@ def _list_served_requests(policy: AdmissionPolicy) -> list[int]:
     return served
 
 
-def _state(waiting: list[Waiting[Any]]) -> list[tuple[int, int, int]]:
+def _snapshot_queue(waiting: list[Waiting[Any]]) -> list[tuple[int, int, int]]:
     return [(request.item, request.arrived_ns, request.deadline_ns) for request in waiting]

@@ -14,8 +14,8 @@ import numpy as np
 from feitian_sim.kernel import MIB, ScenarioError, Simulation, Stream
 from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.spread import SpreadRule, under_rule
-from feitian_sim.process_lock import exclusive
+from feitian_sim.pangu.placement.spread import SpreadRule, constrain_policy
+from feitian_sim.process_lock import hold_process_lock
 
 _CAPACITY = 1000 * MIB
 _CHUNK = 64 * MIB
@@ -41,11 +41,11 @@ def cluster(
     return view
 
 
-@exclusive()
+@hold_process_lock()
 def check_placement_policy(policy: PlacementPolicy, *, seed: int = 1) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`PlacementPolicy`."""
-    stream = _streams(seed)
-    for what, view in _clusters():
+    stream = _build_stream_factory(seed)
+    for what, view in _build_clusters():
         policy.prepare(view, 3, stream("prepare"))
         _check_new_chunks(policy, view, stream, what)
         _check_repairs(policy, view, stream, what)
@@ -60,7 +60,7 @@ def check_placement_policy(policy: PlacementPolicy, *, seed: int = 1) -> None:
 def _check_spread_rule(policy: PlacementPolicy, stream: Callable[[str], Stream]) -> None:
     """Under ``pangu.spread``, the policy must choose among the legal servers, which it is told through ``exclude``."""
     view = cluster([2, 3, 1, 2, 2, 2], racks_per_zone=2)
-    ruled = under_rule(policy, SpreadRule(zone=1))
+    ruled = constrain_policy(policy, SpreadRule(zone=1))
     where = f"{ruled!r} on three zones"
     ruled.prepare(view, 3, stream("prepare"))
     try:
@@ -72,12 +72,12 @@ def _check_spread_rule(policy: PlacementPolicy, stream: Callable[[str], Stream])
         assert len(np.unique(view.zone[row])) == 3, f"{where}: {row} are not in three zones"
 
 
-def _streams(seed: int) -> Callable[[str], Stream]:
+def _build_stream_factory(seed: int) -> Callable[[str], Stream]:
     # A stream of the same name from another simulation gives the same draws again.
     return lambda name: Simulation(seed=seed).stream("testing.placement", name)
 
 
-def _clusters() -> Iterator[tuple[str, ClusterView]]:
+def _build_clusters() -> Iterator[tuple[str, ClusterView]]:
     yield "a cluster of 5 racks of 4", cluster([4] * 5)
     yield "a cluster of uneven racks", cluster([1, 7, 3, 2, 4])
     yield "a cluster of 4 racks on 2 power feeds", cluster([3] * 4, racks_per_power_domain=2)

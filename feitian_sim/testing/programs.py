@@ -37,21 +37,21 @@ from feitian_sim.fuxi.service.hotspot import (
 from feitian_sim.fuxi.service.messages import Request
 from feitian_sim.fuxi.service.plain_program import PlainProgram
 from feitian_sim.fuxi.service.program import PartitionProgram
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.kernel import ScenarioError, Simulation, Stream
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 
 _SIZES = (0, 1, 1 << 20, 1 << 40)
 _JOBS = 5
 
 
-@exclusive()
+@hold_process_lock()
 def check_task_program(program: TaskProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`TaskProgram`."""
     assert isinstance(program, TaskProgram), (
         f"{program!r} does not implement compute_ns(instance) or output_bytes(instance)"
     )
-    sights = list(_instances())
+    sights = list(_build_instance_views())
     first = [_call_all_methods(program, sight) for sight in sights]
     again = [_call_all_methods(program, sight) for sight in reversed(sights)][::-1]
     for sight, answer, other in zip(sights, first, again, strict=True):
@@ -77,7 +77,7 @@ def _call_all_methods(program: TaskProgram, sight: InstanceView) -> tuple[Any, .
     return tuple(reported)
 
 
-def _instances() -> Iterator[InstanceView]:
+def _build_instance_views() -> Iterator[InstanceView]:
     for instances in (1, 3, 1000):
         for number in dict.fromkeys((0, instances // 2, instances - 1)):
             for size in _SIZES:
@@ -87,7 +87,7 @@ def _instances() -> Iterator[InstanceView]:
                 yield InstanceView("job", "task", number, instances, size + size // 3, files, taken)
 
 
-@exclusive()
+@hold_process_lock()
 def check_job_program(program: JobProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`JobProgram`."""
     assert isinstance(program, JobProgram), f"{program!r} does not implement describe(job)"
@@ -109,7 +109,7 @@ def _describe_job(program: JobProgram, number: int) -> JobDescription:
         raise AssertionError(str(error)) from error
 
 
-@exclusive()
+@hold_process_lock()
 def check_role_program(program: PartitionProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`PartitionProgram`.
 
@@ -119,23 +119,23 @@ def check_role_program(program: PartitionProgram) -> None:
     if not isinstance(program, PlainProgram):
         return
     requests = [
-        Request("service", 1, integer_key(key), write, None, size)
+        Request("service", 1, encode_integer_key(key), write, None, size)
         for key in (0, 1 << 40)
         for write in (False, True)
         for size in (1, 256, 1 << 30)
     ]
-    first, again = ([program.compute_ns(request, _draws()) for request in requests] for _ in range(2))
+    first, again = ([program.compute_ns(request, _create_stream()) for request in requests] for _ in range(2))
     for request, took, other in zip(requests, first, again, strict=True):
         assert isinstance(took, int), f"{program!r} says {took!r} of {request}: whole nanoseconds are wanted"
         assert took >= 0, f"{program!r} says {took} ns of {request}"
         assert took == other, f"{program!r} says {took} ns of {request}, and {other} when it is called again"
 
 
-def _draws() -> Stream:
+def _create_stream() -> Stream:
     return Simulation(seed=1).stream("testing.programs", "role")
 
 
-@exclusive()
+@hold_process_lock()
 def check_hotspot_policy(policy: HotspotPolicy) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`HotspotPolicy`."""
     assert isinstance(policy, HotspotPolicy), f"{policy!r} does not implement relieve(partitions, workers, limits)"

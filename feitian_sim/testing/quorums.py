@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums, QuorumSystem
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 
 
-@exclusive()
+@hold_process_lock()
 def check_quorum_system(system: QuorumSystem, zones: Sequence[int] = (0, 1, 2, 0, 1)) -> None:
     """Check a quorum system on every subset of a group. ``zones`` has the zone of each member, for at most 16.
 
@@ -20,7 +20,7 @@ def check_quorum_system(system: QuorumSystem, zones: Sequence[int] = (0, 1, 2, 0
     members, first, second = tuple(range(len(zones))), Quorums(system, zones), Quorums(system, zones)
     defect = first.find_defect(members)
     assert not defect, defect
-    for phase, again in zip(first.phases(members), second.phases(members), strict=True):
+    for phase, again in zip(first.get_phases(members), second.get_phases(members), strict=True):
         assert all(again[voters] == phase[voters] for voters in reversed(phase)), (
             "the same voters get different answers: keep no state, and use no random numbers"
         )

@@ -13,10 +13,10 @@ from collections.abc import Callable, Iterator, Sequence
 import numpy as np
 
 from feitian_sim.kernel import MIB, SECOND, Simulation
-from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.testing.placement import cluster
 
 _CHUNK = 10 * MIB
@@ -100,7 +100,7 @@ class ModelCluster:
         return float(np.abs(self.ratios() - mean).max())
 
 
-@exclusive()
+@hold_process_lock()
 def check_rebalancer(rebalancer: Rebalancer) -> None:
     """Raises AssertionError when ``rebalancer`` breaks the contract of :class:`Rebalancer`."""
     # Once as it is, and once with so little bandwidth that bandwidth limits the plan.
@@ -110,7 +110,7 @@ def check_rebalancer(rebalancer: Rebalancer) -> None:
 
 
 def _check_on_clusters(rebalancer: Rebalancer) -> None:
-    for what, paper in _clusters():
+    for what, paper in _build_clusters():
         where = f"{rebalancer!r} on {what}"
         before, used = paper.ratios(), paper.view.used_bytes.copy()
         situation = paper.situation()
@@ -148,22 +148,25 @@ def _check_moves(rebalancer: Rebalancer, paper: ModelCluster, moves: Sequence[Mo
         assert arriving - leaving <= room[server], f"{where}: server {server} is filled beyond its capacity"
 
 
-def _clusters() -> Iterator[tuple[str, ModelCluster]]:
-    policy = placement_from("pangu")
+def _build_clusters() -> Iterator[tuple[str, ModelCluster]]:
+    policy = create_placement_policy("pangu")
     yield "a cluster in balance", ModelCluster.filled(cluster([4] * 5), 200, policy, on=range(20))
     old = [server for server in range(20) if server % 4 != 3]
     yield "a cluster with a new server in each rack", ModelCluster.filled(cluster([4] * 5), 300, policy, on=old)
     yield "a cluster with a new rack", ModelCluster.filled(cluster([4] * 5), 300, policy, on=range(16))
     uneven = cluster([4] * 5)
     uneven.capacity_bytes[::4] *= 3
-    yield "a cluster of unequal servers", ModelCluster.filled(uneven, 300, placement_from("random"), on=range(20))
+    yield (
+        "a cluster of unequal servers",
+        ModelCluster.filled(uneven, 300, create_placement_policy("random"), on=range(20)),
+    )
     partly = cluster([4] * 5)
-    paper = ModelCluster.filled(partly, 300, policy, on=old)
+    with_unavailable = ModelCluster.filled(partly, 300, policy, on=old)
     partly.alive[3] = False
     partly.accepting[7] = False
-    yield "a cluster with one new server dead and one drained", paper
+    yield "a cluster with one new server dead and one drained", with_unavailable
     three = cluster([2, 2, 4])
-    yield "a cluster of three racks", ModelCluster.filled(three, 100, placement_from("rack-spread"), on=range(8))
+    yield "a cluster of three racks", ModelCluster.filled(three, 100, create_placement_policy("rack-spread"), on=range(8))
     full = ModelCluster.filled(cluster([4] * 5), 300, policy, on=old)
     full.view.capacity_bytes[3::4] = _CHUNK * 2
     yield "a cluster whose new servers have room for two chunks", full

@@ -7,26 +7,26 @@ from copy import deepcopy
 
 from feitian_sim.kernel import MILLISECOND, ScenarioError, Simulation
 from feitian_sim.pangu.reads.replica_selection import Outcome, ReadResult, Replica, ReplicaSelector, order_servers
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 
 _SERVERS = 12
 _OUTCOMES: tuple[Outcome, ...] = ("served", "served", "served", "rejected", "failed", "cancelled")
 
 
-@exclusive()
+@hold_process_lock()
 def check_replica_selector(selector: ReplicaSelector) -> None:
     """Check a selector on overlapping reads of 1 to 9 replicas, with hedged requests and every outcome.
 
     Each order has every replica once, and depends only on the input and ``stream``. Objects share no state.
     """
     try:
-        first, second = _orders(deepcopy(selector)), _orders(deepcopy(selector))
+        first, second = _collect_replica_orders(deepcopy(selector)), _collect_replica_orders(deepcopy(selector))
     except ScenarioError as error:
         raise AssertionError(str(error)) from None
     assert first == second, "two copies order the same input differently: keep state in the object, and use only `stream`"
 
 
-def _orders(selector: ReplicaSelector) -> list[list[int]]:
+def _collect_replica_orders(selector: ReplicaSelector) -> list[list[int]]:
     sim = Simulation(seed=1)
     inputs, stream = sim.stream("testing.reads"), sim.stream("testing.replica_selection")
     in_flight: deque[tuple[int, int]] = deque()

@@ -15,19 +15,19 @@ from feitian_sim.fuxi.messages import UnitDemand
 from feitian_sim.fuxi.resources import Dimensions, Vector
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.fuxi.scheduler.fairness import Among, FairnessPolicy, JobProgress, Party, TaskProgress
-from feitian_sim.fuxi.scheduler.free_index import FreeIndex, machines_of
+from feitian_sim.fuxi.scheduler.free_index import FreeIndex, list_machines_in_mask
 from feitian_sim.fuxi.scheduler.machine_choice import MachineChoice
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy, Victim
 from feitian_sim.kernel import Simulation, Stream
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 
 _CAPACITY = (8, 16, 0)
 _SHAPES: tuple[Vector, ...] = ((1, 1, 0), (2, 1, 0), (1, 4, 0), (3, 3, 0))
 _JOB = JobProgress((TaskProgress("map", (), _SHAPES[0], 10, 0, 3.0), TaskProgress("reduce", (0,), _SHAPES[1], 4, 2, 5.0)))
 
 
-@exclusive()
+@hold_process_lock()
 def check_fairness_policy(policy: FairnessPolicy) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`FairnessPolicy`."""
     known = get_args(Among)
@@ -40,7 +40,7 @@ def check_fairness_policy(policy: FairnessPolicy) -> None:
                     party = Party("a party", list(used), totals, minimum)
                     party.job, party.task = job, task
                     _check_key(policy, party)
-    scheduler = _cell(fairness=policy)
+    scheduler = _build_scheduler(fairness=policy)
     scheduler.hold(True)
     for number, shape in enumerate(_SHAPES):
         scheduler.add_app(f"app{number}", f"user{number % 2}", submitted_ns=number)
@@ -54,17 +54,17 @@ def check_fairness_policy(policy: FairnessPolicy) -> None:
         _check_nothing_fits(scheduler, f"{policy!r} after something was freed")
 
 
-@exclusive()
+@hold_process_lock()
 def check_machine_choice(policy: MachineChoice, *, seed: int = 1) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`MachineChoice`."""
-    for what, index in _indexes():
+    for what, index in _build_indexes():
         for vector in _SHAPES:
             shape = index.shape(vector)
             for candidates in (index.with_room(shape), index.with_room(shape) & 0x5555, 1 << 11):
                 candidates &= index.with_room(shape)
                 if candidates:
                     _check_choice(policy, index, candidates, vector, seed, what)
-    scheduler = _cell(machine_choice=policy)
+    scheduler = _build_scheduler(machine_choice=policy)
     scheduler.close(2)
     for number, vector in enumerate(_SHAPES):
         scheduler.add_app(f"app{number}", "somebody", submitted_ns=number)
@@ -73,7 +73,7 @@ def check_machine_choice(policy: MachineChoice, *, seed: int = 1) -> None:
     _check_nothing_fits(scheduler, f"{policy!r} in a cell with more demand than capacity")
 
 
-@exclusive()
+@hold_process_lock()
 def check_preemption_policy(policy: PreemptionPolicy) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`PreemptionPolicy`."""
     victims = [
@@ -95,7 +95,7 @@ def check_preemption_policy(policy: PreemptionPolicy) -> None:
         assert not any(math.isnan(part) for part in rank), f"{policy!r}: the rank of {victim} has no order: {rank}"
         assert policy.rank(victim) == rank, f"{policy!r}: the same victim was ranked {rank}, then otherwise"
     assert len({len(rank) for rank in ranks}) == 1, f"{policy!r}: ranks of different lengths: {ranks}"
-    scheduler = _cell(preemption=policy)
+    scheduler = _build_scheduler(preemption=policy)
     for number in range(4):
         scheduler.add_app(f"app{number}", "somebody", submitted_ns=number)
         scheduler.change_requests(f"app{number}", [UnitDemand(1, 8, _SHAPES[number % 2], number % 3)], number)
@@ -129,7 +129,7 @@ def _check_key(policy: FairnessPolicy, party: Party) -> None:
 
 def _check_choice(policy: MachineChoice, index: FreeIndex, candidates: int, vector: Vector, seed: int, what: str) -> None:
     shape = index.shape(vector)
-    where = f"{policy!r} on {what}, a unit of {vector}, of the machines {list(machines_of(candidates))}"
+    where = f"{policy!r} on {what}, a unit of {vector}, of the machines {list(list_machines_in_mask(candidates))}"
     for latest in (-1, 0, 7, len(index.bits) - 1):
         before = (list(index.levels), index.open)
         cluster = _Cluster(index, latest, seed)
@@ -165,7 +165,7 @@ class _Cluster:
         return self._stream
 
 
-def _indexes() -> Iterator[tuple[str, FreeIndex]]:
+def _build_indexes() -> Iterator[tuple[str, FreeIndex]]:
     yield "empty machines", _index([_CAPACITY] * 12)
     yield "machines from full to empty", _index([(number * 8 // 11, 16, 0) for number in range(12)])
     yield "machines with one resource each", _index([(8, 1, 0) if number % 2 else (1, 16, 0) for number in range(12)])
@@ -180,7 +180,7 @@ def _index(free: list[Vector]) -> FreeIndex:
     return index
 
 
-def _cell(
+def _build_scheduler(
     fairness: FairnessPolicy | None = None,
     machine_choice: MachineChoice | None = None,
     preemption: PreemptionPolicy | None = None,

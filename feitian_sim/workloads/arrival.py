@@ -29,12 +29,12 @@ class Arrivals:
         #: Arrivals returned so far: the number of the next.
         self.number = 0
 
-    def next_ns(self, stop_ns: int | None = None) -> int | None:
+    def advance_to_next_ns(self, stop_ns: int | None = None) -> int | None:
         """Advance to the next arrival and return its time; None if there is none, or none before ``stop_ns``."""
         self.number += 1
         gap_ns = -portable_math.log(1.0 - self._stream.uniform()) * self._mean_ns if self._is_poisson else self._mean_ns
         if self._curve is not None:
-            if (time_ns := self._curve.after(self._time_ns, gap_ns)) is None:
+            if (time_ns := self._curve.find_time_for_area(self._time_ns, gap_ns)) is None:
                 return None
         elif self._is_poisson:
             time_ns = self._time_ns + int(gap_ns)
@@ -52,8 +52,8 @@ class RecordedArrivals:
         self._times_ns = times_ns
         self.number = 0
 
-    def next_ns(self, stop_ns: int | None = None) -> int | None:
-        """See :meth:`Arrivals.next_ns`."""
+    def advance_to_next_ns(self, stop_ns: int | None = None) -> int | None:
+        """See :meth:`Arrivals.advance_to_next_ns`."""
         self.number += 1
         time_ns = next(self._times_ns, None)
         return time_ns if time_ns is None or stop_ns is None or time_ns < stop_ns else None

@@ -15,7 +15,7 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.workloads.paced_config import ShapedLoad
-from feitian_sim.workloads.rate_curve import RateCurve, rate_curve
+from feitian_sim.workloads.rate_curve import RateCurve, build_rate_curve
 from feitian_sim.workloads.servers.client import Client
 from feitian_sim.workloads.servers.hosting import HostedServers, validate_place
 from feitian_sim.workloads.servers.server import Server
@@ -70,9 +70,9 @@ class LoadContext:
 
     def endpoints(self, load: str, count: int, user: str) -> list[Endpoint]:
         """Create ``count`` client processes for a load, authenticated as ``user``, and return their endpoints."""
-        credential = self.identities.user(user)
+        credential = self.identities.issue_for_user(user)
         return [
-            self.kuafu.endpoint(
+            self.kuafu.open_endpoint(
                 self.sim.owner(f"load.{load}.{number}"), self.client_machine(number), self.ports(1), credential
             )
             for number in range(count)
@@ -100,8 +100,8 @@ class LoadContext:
     def create_client(self, load: str, number: int = 0) -> Client:
         """Create a process of a load that calls users' servers. It runs on ``client_machine(number)``."""
         name = f"load.{load}.{number}"
-        credential = self.identities.user(load)
-        endpoint = self.kuafu.endpoint(self.sim.owner(name), self.client_machine(number), self.ports(1), credential)
+        credential = self.identities.issue_for_user(load)
+        endpoint = self.kuafu.open_endpoint(self.sim.owner(name), self.client_machine(number), self.ports(1), credential)
         return Client(endpoint, self.shared(HostedServers).directory, name)
 
     def ports(self, count: int) -> int:
@@ -122,7 +122,7 @@ class LoadContext:
 
     def curve(self, load: ShapedLoad) -> RateCurve | None:
         """Return the shape of a load, or None if its rate is constant. Raises ScenarioError for a bad file."""
-        return rate_curve(load, self.data_file, self.duration_ns)
+        return build_rate_curve(load, self.data_file, self.duration_ns)
 
     def stream(self, load: str, entity: str, purpose: str) -> Stream:
         """Return the load's random stream for ``entity`` (a client, or the arrivals) and ``purpose``."""

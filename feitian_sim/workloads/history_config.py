@@ -11,7 +11,7 @@ from feitian_sim.kernel import (
     Duration,
     DurationDistribution,
     StrictModel,
-    written,
+    mark_as_text,
 )
 from feitian_sim.workloads.paced_config import Load
 
@@ -53,7 +53,7 @@ class HistoryLoad(Load):
     )
     files: int = Field(default=3, ge=1, description="Number of files that the clients share (count); default 3.")
     think: DurationDistribution = Field(
-        default=written("100ms"), description="Pause of a client between operations; default 100ms."
+        default=mark_as_text("100ms"), description="Pause of a client between operations; default 100ms."
     )
     bursts: BurstsConfig | None = Field(
         default=None,
@@ -71,7 +71,7 @@ class HistoryLoad(Load):
             raise ValueError("an operation in ratios needs a weight above 0: those that are not named have 0")
         return self
 
-    def key(self, number: int) -> str:
+    def format_key(self, number: int) -> str:
         """Return the name of the shared key (by default a file) with this index."""
         return f"f{number}"
 

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, Protocol
 from zlib import crc32
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, LoadStopping, Returned
@@ -57,7 +57,7 @@ class HistoryRecorder:
         self._config = config
         self._doer = doer
         self._weights = [(op, weight) for op, weight in ratios.model_dump(by_alias=True).items() if weight]
-        self._total = plain_sum(weight for _, weight in self._weights)
+        self._total = sum_sequentially(weight for _, weight in self._weights)
         self._choices = [context.stream(name, f"client-{client}", "choice") for client in range(config.clients)]
         self._pauses = [context.stream(name, f"client-{client}", "think") for client in range(config.clients)]
         self._started = [0] * config.clients
@@ -110,7 +110,7 @@ class HistoryRecorder:
                 op = name
                 break
             draw -= weight
-        key = self._config.key(int(which * self._config.files))
+        key = self._config.format_key(int(which * self._config.files))
         argument = self._doer.draw(client, self._started[client], op, key)
         self._start(client, PlannedOperation(op, key, argument), self._pause)
 
@@ -200,7 +200,7 @@ class HistoryOfSteps(ABC):
                     result = yield from attempt()
                     return result if isinstance(result, str) else ""
                 except SimulatedError as error:
-                    outcome, text = self.outcome(wish.op, error)
+                    outcome, text = self.classify_error(wish.op, error)
                     if outcome == "ok":
                         return text
                 yield self._sim.timeout(AGAIN_NS)
@@ -213,8 +213,8 @@ class HistoryOfSteps(ABC):
         while not self._recorder.finished:
             yield self._sim.timeout(AGAIN_NS)
         for number in range(config.files):
-            wish = PlannedOperation("get", config.key(number), "")
-            yield from self._record_with_retries(wish, partial(self.steps, number % config.clients, wish))
+            wish = PlannedOperation("get", config.format_key(number), "")
+            yield from self._record_with_retries(wish, partial(self.execute_operation, number % config.clients, wish))
 
     @abstractmethod
     def draw(self, client: int, number: int, op: str, key: str) -> str:
@@ -226,16 +226,16 @@ class HistoryOfSteps(ABC):
 
     def _run(self, client: int, wish: PlannedOperation, ended: Ended) -> Generator[Any, Any, None]:
         try:
-            result = yield from self.steps(client, wish)
+            result = yield from self.execute_operation(client, wish)
         except SimulatedError as error:
-            ended(*self.outcome(wish.op, error))
+            ended(*self.classify_error(wish.op, error))
         else:
             ended("ok", result)
 
     @abstractmethod
-    def steps(self, client: int, wish: PlannedOperation) -> Generator[Any, Any, str]:
+    def execute_operation(self, client: int, wish: PlannedOperation) -> Generator[Any, Any, str]:
         """Execute the operation and return its result as text."""
 
     @abstractmethod
-    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+    def classify_error(self, op: str, error: Any) -> tuple[str, str]:
         """Map an error to an (outcome, result) pair. An error such as "already exists" counts as a valid result."""

@@ -30,12 +30,12 @@ class LoadScope:
     #: All loads, each with its name.
     loads: Sequence[tuple[str, Any]]
 
-    def subsystem_problems(self, *needs: str) -> list[str]:
+    def list_subsystem_problems(self, *needs: str) -> list[str]:
         """Return an error message for each required subsystem that the scenario does not have."""
         missing = [name for name in needs if name not in self.configs]
         return [f"this load needs {name}: add the {name} section to the scenario" for name in missing]
 
-    def machine_problems(self, machine: str | None) -> list[str]:
+    def list_machine_problems(self, machine: str | None) -> list[str]:
         """Return an error message, in a list, if the cluster has no such machine. None is the first server."""
         known = [name for name, _ in self.cluster.inventory.list_servers()]
         if machine is None or machine in known:

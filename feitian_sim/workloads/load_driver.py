@@ -78,7 +78,7 @@ class LoadDriver:
             context,
             name,
             start,
-            workers=config.client_count(len(context.datacenter.machines)),
+            workers=config.count_clients(len(context.datacenter.machines)),
             arrival=config.arrival,
             curve=context.curve(config),
             think=config.think,
@@ -190,7 +190,7 @@ class LoadDriver:
     def _schedule_arrival(self) -> None:
         if self._limit is not None and self._arrivals.number >= self._limit:
             return
-        number, time_ns = self._arrivals.number, self._arrivals.next_ns(self._stop_ns)
+        number, time_ns = self._arrivals.number, self._arrivals.advance_to_next_ns(self._stop_ns)
         if time_ns is not None:
             self._sim.call_at(time_ns, self._arrive, number)
 

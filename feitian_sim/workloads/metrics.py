@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.measures.columns import row_count
+from feitian_sim.kernel.measures.columns import count_rows
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, total
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 
 _REQUEST = "workloads.request"
 _READ = "workloads.mix_read"
@@ -14,21 +14,25 @@ def _count_skipped_rows(tables: Tables) -> float | None:
     return tables.total("workloads.mix_dropped", "rows") if tables.count(_READ) else None
 
 
-def _custom_loads(tables: Tables) -> tuple[str, ...]:
-    return tuple(tables.column("workloads.custom_load", "load"))
+def _list_custom_loads(tables: Tables) -> tuple[str, ...]:
+    return tuple(tables.read_column("workloads.custom_load", "load"))
 
 
-def _custom_latency_s(tables: Tables) -> Measured:
-    return request_latencies(tables, _REQUEST, "custom", load=loads) if (loads := _custom_loads(tables)) else None
+def _measure_custom_latency_s(tables: Tables) -> Measured:
+    return request_latencies(tables, _REQUEST, "custom", load=loads) if (loads := _list_custom_loads(tables)) else None
 
 
-def _custom_count(tables: Tables, *, ok: bool) -> float | None:
-    return float(row_count(tables.settled(_REQUEST, load=loads, ok=ok))) if (loads := _custom_loads(tables)) else None
+def _count_custom_requests(tables: Tables, *, ok: bool) -> float | None:
+    return (
+        float(count_rows(tables.select_after_warmup(_REQUEST, load=loads, ok=ok)))
+        if (loads := _list_custom_loads(tables))
+        else None
+    )
 
 
-def _custom_per_s(tables: Tables) -> Measured:
-    count = _custom_count(tables, ok=True)
-    return None if count is None else per_active_s(tables, _REQUEST, count, loads=_custom_loads(tables))
+def _measure_custom_per_s(tables: Tables) -> Measured:
+    count = _count_custom_requests(tables, ok=True)
+    return None if count is None else compute_per_active_s(tables, _REQUEST, count, loads=_list_custom_loads(tables))
 
 
 METRICS: tuple[Metric, ...] = (
@@ -47,7 +51,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from start to end of each request of the custom loads (workloads.request), after the warm-up. "
         f"{FAILURES_COUNT}",
-        _custom_latency_s,
+        _measure_custom_latency_s,
         label="custom request latency",
         category="duration",
         better="lower",
@@ -58,7 +62,7 @@ METRICS: tuple[Metric, ...] = (
         "workloads.custom_requests_per_s",
         "1/s",
         "Requests of the custom loads that succeeded (workloads.request), per second of activity after the warm-up.",
-        _custom_per_s,
+        _measure_custom_per_s,
         label="custom request throughput",
         category="rate",
         better="higher",
@@ -68,7 +72,7 @@ METRICS: tuple[Metric, ...] = (
         "workloads.custom_failed_count",
         "",
         "Requests of the custom loads that ended with an error (workloads.request), after the warm-up.",
-        lambda tables: _custom_count(tables, ok=False),
+        lambda tables: _count_custom_requests(tables, ok=False),
         label="failed custom requests",
         category="failure",
         better="lower",

@@ -8,11 +8,11 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import StrictModel
 
-#: Marks the fields that :func:`weight` returns.
+#: Marks the fields that :func:`declare_weight` returns.
 _WEIGHT = "operation weight"
 
 
-def weight(operations: str, default: float = 0, *, alias: str | None = None, source: str = "") -> Any:
+def declare_weight(operations: str, default: float = 0, *, alias: str | None = None, source: str = "") -> Any:
     """Return a field of an :class:`OperationMix` for the relative frequency of ``operations`` (no unit)."""
     condition = ", or 0 if the weight of another operation is given" if default else ""
     description = f"Weight of {operations}; default {default:g}{condition}. {source}".rstrip()
@@ -22,11 +22,11 @@ def weight(operations: str, default: float = 0, *, alias: str | None = None, sou
 
 
 class OperationMix(StrictModel):
-    """A section with :func:`weight` fields. Their defaults apply only if none of them is given."""
+    """A section with :func:`declare_weight` fields. Their defaults apply only if none of them is given."""
 
     @model_validator(mode="before")
     @classmethod
-    def _zero_unnamed(cls, data: Any) -> Any:
+    def _zero_unnamed_weights(cls, data: Any) -> Any:
         return cls.complete_mix(data) if isinstance(data, dict) else data
 
     @classmethod

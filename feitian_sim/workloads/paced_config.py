@@ -14,7 +14,7 @@ from typing import Annotated, ClassVar, Literal
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
-from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
+from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig, StageConfig
@@ -54,7 +54,7 @@ class Load(StrictModel):
         pattern=r"^[^/]+$",
         description="Name in facts, paths and random streams, without a slash. Default: the kind (write, write-2, ...).",
     )
-    start: Duration = Field(default=written("0s"), description="Start time. Default 0s.")
+    start: Duration = Field(default=mark_as_text("0s"), description="Start time. Default 0s.")
     clients_on: Literal["servers"] | Location | None = Field(
         default=None,
         description="Machines that the load's clients take in turn: servers (all of them), {rack: r2}, {machine: r2/m0}, "
@@ -155,7 +155,7 @@ class PacedLoad(ShapedLoad):
         default=None, description="Closed load: pause of a client between operations. Default 0s."
     )
     ramp: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Closed load: the starts of its clients are spread evenly over this time; default 0s, all at "
         "once. Source: none.",
     )
@@ -169,7 +169,7 @@ class PacedLoad(ShapedLoad):
         "memory in an overload.",
     )
 
-    def client_count(self, servers: int) -> int | None:
+    def count_clients(self, servers: int) -> int | None:
         """Return the closed-loop client count for a cluster of ``servers`` machines; None for open loop."""
         if self.clients_per_server is not None:
             return max(1, round(self.clients_per_server * servers))

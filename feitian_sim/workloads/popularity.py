@@ -37,7 +37,7 @@ class Chooser:
         sums = self._sums.data
         return min(bisect_right(sums, uniform * sums[count - 1], 0, count), count - 1)
 
-    def positions(self, uniforms: portable_math.FloatArray, count: int) -> npt.NDArray[np.int64]:
+    def compute_positions(self, uniforms: portable_math.FloatArray, count: int) -> npt.NDArray[np.int64]:
         """Apply :meth:`position` to each element."""
         if not isinstance(self._popularity, ZipfPopularity):
             return np.minimum((uniforms * count).astype(np.int64), count - 1)

@@ -15,7 +15,7 @@ from itertools import accumulate, pairwise
 from pathlib import Path
 
 from feitian_sim.kernel import MILLISECOND, YEAR, ScenarioError
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.settings.data_files import check_columns, open_text
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.workloads.paced_config import ShapedLoad
@@ -39,7 +39,7 @@ class RateCurve:
         areas = [(end_ns - time_ns) * (factor + end) / 2 for (time_ns, factor), (end_ns, end) in pairwise(points)]
         self._areas = [0.0, *accumulate(areas)]
 
-    def factor(self, time_ns: int, *, before: bool = False) -> float:
+    def compute_factor(self, time_ns: int, *, before: bool = False) -> float:
         """The factor at a time. At a step it is the new factor, or with ``before`` the old one."""
         times, factors = self._times, self._factors
         place = (bisect_left if before else bisect_right)(times, time_ns)
@@ -50,15 +50,18 @@ class RateCurve:
         share = (time_ns - times[place - 1]) / (times[place] - times[place - 1])
         return factors[place - 1] + share * (factors[place] - factors[place - 1])
 
-    def area_ns(self, from_ns: int, until_ns: int) -> float:
+    def compute_area_ns(self, from_ns: int, until_ns: int) -> float:
         """The area under the curve: the time in which the unshaped load has as many arrivals."""
-        return self._area_until(until_ns) - self._area_until(from_ns)
+        return self._compute_area_until(until_ns) - self._compute_area_until(from_ns)
 
-    def _area_until(self, time_ns: int) -> float:
+    def _compute_area_until(self, time_ns: int) -> float:
         place = max(0, bisect_right(self._times, time_ns) - 1)
-        return self._areas[place] + (time_ns - self._times[place]) * (self._factors[place] + self.factor(time_ns)) / 2
+        return (
+            self._areas[place]
+            + (time_ns - self._times[place]) * (self._factors[place] + self.compute_factor(time_ns)) / 2
+        )
 
-    def cuts(self) -> Iterator[int]:
+    def list_cut_times(self) -> Iterator[int]:
         """Yield times, in order, between which the factor changes by at most 5 % of the higher end of its ramp."""
         for (from_ns, first), (until_ns, last) in pairwise(zip(self._times, self._factors, strict=True)):
             count = 1 if first == last else math.ceil(_PIECES * abs(last - first) / max(first, last))
@@ -66,9 +69,9 @@ class RateCurve:
                 yield from (from_ns + (until_ns - from_ns) * piece // count for piece in range(count))
         yield self._times[-1]
 
-    def after(self, time_ns: int, area_ns: float) -> int | None:
-        """The time at which the area under the curve since ``time_ns`` reaches ``area_ns``; None if never."""
-        now_ns, factor = time_ns, self.factor(time_ns)
+    def find_time_for_area(self, time_ns: int, compute_area_ns: float) -> int | None:
+        """The time at which the area under the curve since ``time_ns`` reaches ``compute_area_ns``; None if never."""
+        now_ns, factor = time_ns, self.compute_factor(time_ns)
         for place in range(bisect_right(self._times, time_ns), len(self._times)):
             end_ns, end = self._times[place], self._factors[place]
             span_ns = end_ns - now_ns
@@ -76,20 +79,20 @@ class RateCurve:
                 factor = end
                 continue
             whole_ns = span_ns * (factor + end) / 2
-            if whole_ns > area_ns:
+            if whole_ns > compute_area_ns:
                 slope = (end - factor) / span_ns
-                reached = math.sqrt(max(0.0, factor * factor + 2 * slope * area_ns))
-                return now_ns + (int(2 * area_ns / (factor + reached)) if area_ns else 0)
-            now_ns, factor, area_ns = end_ns, end, area_ns - whole_ns
-        return now_ns + int(area_ns / factor) if factor else None
+                reached = math.sqrt(max(0.0, factor * factor + 2 * slope * compute_area_ns))
+                return now_ns + (int(2 * compute_area_ns / (factor + reached)) if compute_area_ns else 0)
+            now_ns, factor, compute_area_ns = end_ns, end, compute_area_ns - whole_ns
+        return now_ns + int(compute_area_ns / factor) if factor else None
 
 
-def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tuple[int, float]]:
+def build_day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tuple[int, float]]:
     """Return curve points that repeat the daily ``factors`` until ``until_ns``, scaled to a mean of 1.
 
     Raises ScenarioError if they are too close together or too many.
     """
-    scale, step = len(factors) / plain_sum(factors), len(factors)
+    scale, step = len(factors) / sum_sequentially(factors), len(factors)
     count = until_ns * step // day_ns + 2
     if day_ns < step * _MIN_STEP_NS or count > _MAX_POINTS:
         raise ScenarioError(
@@ -99,7 +102,7 @@ def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tup
     return [(place * day_ns // step, factors[place % step] * scale) for place in range(count)]
 
 
-def rate_curve(load: ShapedLoad, find_file: Callable[[str], Path], duration_ns: int | None) -> RateCurve | None:
+def build_rate_curve(load: ShapedLoad, find_file: Callable[[str], Path], duration_ns: int | None) -> RateCurve | None:
     """Return the curve of a load in a run of ``duration_ns``, or None if its rate is constant.
 
     ``find_file`` locates the file of a daily curve. Raises ScenarioError if that is missing or invalid.
@@ -112,7 +115,7 @@ def rate_curve(load: ShapedLoad, find_file: Callable[[str], Path], duration_ns: 
     times = {time_ns for time_ns, _ in stages}
     if load.day is not None:
         factors = load.day.factors if load.day.file is None else _read_factors(find_file(load.day.file))
-        days = day_points(factors, load.day.length, duration_ns or getattr(load, "stop", None) or YEAR)
+        days = build_day_points(factors, load.day.length, duration_ns or getattr(load, "stop", None) or YEAR)
         # The product of two ramps is not linear.
         times.update(stage.at + stage.rise * piece // _PIECES for stage in load.stages for piece in range(_PIECES))
     crowds = []
@@ -122,12 +125,12 @@ def rate_curve(load: ShapedLoad, find_file: Callable[[str], Path], duration_ns: 
         times.update(corners)
     day, staged = RateCurve(days), RateCurve(stages)
 
-    def factor(time_ns: int, before: bool) -> float:
-        usual = day.factor(time_ns) * staged.factor(time_ns, before=before)
-        return usual + plain_sum([crowd.factor(time_ns, before=before) for crowd in crowds])
+    def combine_factors(time_ns: int, before: bool) -> float:
+        usual = day.compute_factor(time_ns) * staged.compute_factor(time_ns, before=before)
+        return usual + sum_sequentially([crowd.compute_factor(time_ns, before=before) for crowd in crowds])
 
     times.update(time_ns for time_ns, _ in days)
-    points = ((time_ns, factor(time_ns, before)) for time_ns in sorted(times) for before in (True, False))
+    points = ((time_ns, combine_factors(time_ns, before)) for time_ns in sorted(times) for before in (True, False))
     return RateCurve(tuple(dict.fromkeys(points)))
 
 

@@ -9,7 +9,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel import Duration, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.types import FileOrKeys
 
 _FACTORS = "0.6 0.5 0.4 0.4 0.4 0.5 0.6 0.8 1 1.1 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.3 1.4 1.6 1.6 1.3 0.9"
@@ -22,7 +22,7 @@ class DayConfig(FileOrKeys):
     file_replaces = ("factors",)
 
     length: Duration = Field(
-        default=written("24h"),
+        default=mark_as_text("24h"),
         gt=0,
         description="Length of a day, in time units; default 24h. A shorter one is a day that passes faster. Source: it "
         "has 24 hours.",
@@ -53,11 +53,11 @@ class CrowdConfig(StrictModel):
     at: Duration = Field(description="Start time, measured from the start of the run.")
     factor: float = Field(gt=1, description="Peak rate as a multiple of arrival.rate, normal traffic included (ratio).")
     rise: Duration = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         description="Ramp-up time to the peak, and ramp-down time, 0s for a step; default 30s. Source: own assumption.",
     )
     duration: Duration = Field(
-        default=written("5m"), description="Time at the peak, in time units; default 5m. Source: own assumption."
+        default=mark_as_text("5m"), description="Time at the peak, in time units; default 5m. Source: own assumption."
     )
 
     @property
@@ -72,6 +72,6 @@ class StageConfig(StrictModel):
     at: Duration = Field(description="Start time, measured from the start of the run.")
     factor: float = Field(ge=0, description="New rate as a multiple of arrival.rate (ratio); 0 pauses the load.")
     rise: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Time of the linear ramp, up or down, from the previous rate; default 0s, a step. Source: none.",
     )

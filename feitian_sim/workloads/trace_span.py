@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from feitian_sim.kernel.units import duration_past, format_duration
+from feitian_sim.kernel.units import format_duration, format_duration_past
 
 AFTER_THE_END = "after the end of the run"
 
 
-def outside_the_run(
+def describe_trace_outside_run(
     times_ns: Sequence[int], starts_ns: int, start_ns: int, duration_ns: int, key: str, scale: float = 1.0
 ) -> str:
     """Return a message with the trace's time span and the settings that would bring it into the run.
@@ -23,7 +23,7 @@ def outside_the_run(
     if start_ns < duration_ns:
         remedies.append(f"{key}: {format_duration((later or times_ns)[0])}")
     if later:
-        remedies.append(f"duration: {duration_past(start_ns + round((later[0] - starts_ns) * scale))}")
+        remedies.append(f"duration: {format_duration_past(start_ns + round((later[0] - starts_ns) * scale))}")
     first, last, starts = (format_duration(time_ns) for time_ns in (times_ns[0], times_ns[-1], starts_ns))
     return (
         f"the trace goes from {first} to {last}; the load starts at {format_duration(start_ns)} of a run of "

@@ -16,7 +16,7 @@ every port are in ``authority``.
 from feitian_sim.zhongkui.capability import PERMISSIONS, Capability, Grant, delegate, sign
 from feitian_sim.zhongkui.challenge import answer, answers
 from feitian_sim.zhongkui.keyring import Keyring, SigningKey
-from feitian_sim.zhongkui.keys import KeyPair, Signatures, key_pair
+from feitian_sim.zhongkui.keys import KeyPair, Signatures, derive_key_pair
 from feitian_sim.zhongkui.resources import BadPattern, Pattern
 from feitian_sim.zhongkui.revocation import Revocations
 from feitian_sim.zhongkui.verify import Reason, verify
@@ -36,7 +36,7 @@ __all__ = [
     "answer",
     "answers",
     "delegate",
-    "key_pair",
+    "derive_key_pair",
     "sign",
     "verify",
 ]

@@ -14,7 +14,7 @@ from functools import lru_cache
 from typing import Any
 
 from feitian_sim.zhongkui.encoding import encode
-from feitian_sim.zhongkui.keys import KeyPair, key_id
+from feitian_sim.zhongkui.keys import KeyPair, compute_key_id
 from feitian_sim.zhongkui.resources import Pattern
 
 #: All permissions.
@@ -119,7 +119,7 @@ def _as_text(capability: Capability) -> str:
         "cell": capability.cell,
         "serial": capability.serial,
         "subject": capability.subject,
-        "subject_key": key_id(capability.subject_key),
+        "subject_key": compute_key_id(capability.subject_key),
         "resources": grant.resources,
         "permissions": grant.permissions,
         "not_before_ns": grant.not_before_ns,

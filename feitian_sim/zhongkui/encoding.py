@@ -29,34 +29,34 @@ def _encode(value: Value) -> bytes:
     if isinstance(value, str):
         return _encode_text(value)
     if value is None:
-        return _frame(b"n", b"")
+        return _encode_frame(b"n", b"")
     if isinstance(value, bool):
         raise TypeError("a truth value is not encoded")
     if isinstance(value, int):
         if value < 0:
             raise TypeError(f"{value} is negative")
-        return _frame(b"i", value.to_bytes((value.bit_length() + 7) // 8, "big"))
+        return _encode_frame(b"i", value.to_bytes((value.bit_length() + 7) // 8, "big"))
     if isinstance(value, bytes):
-        return _frame(b"b", value)
+        return _encode_frame(b"b", value)
     if isinstance(value, tuple):
         if set(map(type, value)) == {str}:
             return _encode_texts(value)
-        return _frame(b"l", b"".join(map(_encode, value)))
+        return _encode_frame(b"l", b"".join(map(_encode, value)))
     raise TypeError(f"a {type(value).__name__} is not encoded")
 
 
 # The capabilities of a cell name the same resources and permissions.
 @lru_cache(maxsize=1024)
 def _encode_text(value: str) -> bytes:
-    return _frame(b"t", value.encode())
+    return _encode_frame(b"t", value.encode())
 
 
 @lru_cache(maxsize=64)
 def _encode_texts(values: tuple[str, ...]) -> bytes:
-    return _frame(b"l", b"".join(map(_encode_text, values)))
+    return _encode_frame(b"l", b"".join(map(_encode_text, values)))
 
 
-def _frame(tag: bytes, body: bytes) -> bytes:
+def _encode_frame(tag: bytes, body: bytes) -> bytes:
     return tag + len(body).to_bytes(_LENGTH_BYTES, "big") + body
 
 

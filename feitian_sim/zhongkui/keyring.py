@@ -35,7 +35,7 @@ class Keyring:
         """The key that signs now."""
         return self.keys[-1]
 
-    def key(self, key_id: str) -> SigningKey | None:
+    def find_key(self, key_id: str) -> SigningKey | None:
         """The key with this id."""
         for key in self.keys:
             if key.key_id == key_id:

@@ -35,7 +35,7 @@ class KeyPair:
     @property
     def key_id(self) -> str:
         """Short id of the public key."""
-        return key_id(self.public)
+        return compute_key_id(self.public)
 
     def sign(self, message: bytes) -> bytes:
         """The signature of ``message``, 64 bytes."""
@@ -43,7 +43,7 @@ class KeyPair:
 
 
 @lru_cache(_REMEMBERED)
-def key_pair(seed: bytes) -> KeyPair:
+def derive_key_pair(seed: bytes) -> KeyPair:
     """Return the key pair derived from ``seed``; results are cached."""
     return KeyPair(seed)
 
@@ -53,7 +53,7 @@ def _sign(secret: bytes, message: bytes) -> bytes:
     return sodium.crypto_sign(message, secret)[: sodium.crypto_sign_BYTES]
 
 
-def key_id(public: bytes) -> str:
+def compute_key_id(public: bytes) -> str:
     """Short id of a public key."""
     return blake2b(public, digest_size=_ID_BYTES).hexdigest()
 
@@ -73,12 +73,12 @@ class Signatures:
     def sign(self, key: KeyPair, message: bytes) -> bytes:
         """Sign ``message`` with ``key``, and cache the signature as valid to skip verifying it later."""
         signature = key.sign(message)
-        self._known[_digest(key.public, message, signature)] = True
+        self._known[_compute_digest(key.public, message, signature)] = True
         return signature
 
     def are_right(self, public: bytes, message: bytes, signature: bytes) -> bool:
         """Whether ``signature`` is valid for ``message`` under the key ``public``."""
-        digest = _digest(public, message, signature)
+        digest = _compute_digest(public, message, signature)
         known = self._known.get(digest)
         if known is None:
             self.verifications += 1
@@ -86,7 +86,7 @@ class Signatures:
         return known
 
 
-def _digest(public: bytes, message: bytes, signature: bytes) -> bytes:
+def _compute_digest(public: bytes, message: bytes, signature: bytes) -> bytes:
     return blake2b(b"".join((public, len(signature).to_bytes(4, "big"), signature, message)), digest_size=16).digest()
 
 

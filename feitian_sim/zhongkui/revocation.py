@@ -16,13 +16,13 @@ class Revocations:
     serials: dict[str, None] = field(default_factory=dict)
     version: int = 0
 
-    def min_epoch(self, subject: str) -> int:
+    def get_min_epoch(self, subject: str) -> int:
         """The lowest valid epoch: capabilities of ``subject`` signed under an older one are void."""
         return max(self.epochs.get(subject, 0), self.epochs.get(ALL_SUBJECTS, 0))
 
     def with_next_epoch(self, subject: str) -> Revocations:
         """Return a copy that revokes all existing capabilities of ``subject``, or of everyone for ``*``."""
-        epochs = {**self.epochs, subject: self.min_epoch(subject) + 1}
+        epochs = {**self.epochs, subject: self.get_min_epoch(subject) + 1}
         return replace(self, epochs=epochs, version=self.version + 1)
 
     def without(self, serial: str) -> Revocations:

@@ -55,7 +55,7 @@ def verify(
     if len(chain) > LONGEST_CHAIN:
         return Reason.TOO_LONG
     root = chain[0]
-    key = keyring.key(root.key_id)
+    key = keyring.find_key(root.key_id)
     if key is None:
         return Reason.KEY_UNKNOWN
     flaw = _find_flaw(capability, chain, key.public, signatures)
@@ -132,7 +132,7 @@ def _check_narrowing(link: Capability, above: Capability) -> Reason | None:
 
 
 def _check_validity(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int) -> Reason | None:
-    if link.epoch < revocations.min_epoch(link.subject) or link.serial in revocations.serials:
+    if link.epoch < revocations.get_min_epoch(link.subject) or link.serial in revocations.serials:
         return Reason.REVOKED
     if link.grant.not_before_ns and now_ns + skew_ns < link.grant.not_before_ns:
         return Reason.NOT_YET
@@ -148,7 +148,7 @@ def _parse_pattern(pattern: str) -> Pattern:
 
 # A cell has a handful of grants, and its servers check the same resources repeatedly.
 @lru_cache(maxsize=1 << 14)
-def permits(grant: Grant, permission: str, resource: str) -> Reason | None:
+def find_denial_reason(grant: Grant, permission: str, resource: str) -> Reason | None:
     """Return the reason why a grant denies ``permission`` on ``resource``, or None if it permits it."""
     if permission not in grant.permissions:
         return Reason.NOT_PERMITTED

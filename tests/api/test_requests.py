@@ -175,7 +175,9 @@ def test_a_wrong_name_is_rejected_with_the_right_ones(key: str, text: str, messa
 
 def test_every_cell_is_explained():
     for metric in WORKLOAD_METRICS:
-        assert all("table of workloads" in str(explain(name)) for name in metric.of_kind("users").names())
+        assert all(
+            "table of workloads" in str(explain(name)) for name in metric.tag_with_kind("users").list_value_names()
+        )
 
 
 def test_only_a_latency_that_a_failure_could_raise_has_no_upper_bound():

@@ -23,7 +23,7 @@ def cell() -> Cell:
 
 def test_after_a_change_of_keys_the_old_signatures_stay_good_until_everybody_has_renewed(cell: Cell) -> None:
     user = cell.user("ann", 40_001)
-    credential = cell.platform.identities.user("ann")
+    credential = cell.platform.identities.issue_for_user("ann")
     old = credential.capabilities[0]
     assert cell.echoes(user)
     assert cell.query(cell.operator, AUTHORITY, Rotate()) == Done(1)
@@ -121,7 +121,7 @@ def renew_at_a_standby(cell: Cell, credential: Any, *, has_expired: bool = True,
 
 def nuwa_server(cell: Cell) -> Any:
     """The credential of a Nuwa server, which an election needs."""
-    return cell.platform.identities.module(NUWA_ROLE, "r4/m2")
+    return cell.platform.identities.issue_for_module(NUWA_ROLE, "r4/m2")
 
 
 def assert_rejected(answer: Any) -> None:
@@ -142,9 +142,9 @@ def test_an_unelected_server_renews_what_an_election_needs(cell: Cell) -> None:
 def test_an_unelected_server_rejects_other_subjects(cell: Cell, subject: str) -> None:
     identities = cell.platform.identities
     credentials = {
-        "user": identities.user("ann"),
-        "module": identities.module("test.echo", "r4/m2"),
-        "operator": identities.operator(),
+        "user": identities.issue_for_user("ann"),
+        "module": identities.issue_for_module("test.echo", "r4/m2"),
+        "operator": identities.issue_for_operator(),
     }
     assert_rejected(renew_at_a_standby(cell, credentials[subject]))
 

@@ -35,18 +35,18 @@ class Checks:
 
 def test_z4_modules_hold_and_show_capabilities_like_everybody() -> None:
     checks = Checks()
-    module = checks.issuer.module("pangu.chunkserver", "r0/m0")
-    shown = checks.authorizer.present(module, Need("call", "pangu://cell/.servers"), None)
+    module = checks.issuer.issue_for_module("pangu.chunkserver", "r0/m0")
+    shown = checks.authorizer.choose_capability(module, Need("call", "pangu://cell/.servers"), None)
     assert checks.check(module.subject, shown, "call", "pangu://cell/.servers") == ""
-    user = checks.issuer.user("ann")
-    shown = checks.authorizer.present(user, Need("call", "pangu://cell/.servers"), None)
+    user = checks.issuer.issue_for_user("ann")
+    shown = checks.authorizer.choose_capability(user, Need("call", "pangu://cell/.servers"), None)
     assert checks.check(user.subject, shown, "call", "pangu://cell/.servers") == "permission-missing"
     assert checks.check(module.subject, None, "call", "pangu://cell/.servers") == "no-capability"
 
 
 def test_every_rejection_is_a_fact_with_its_reason() -> None:
     checks = Checks()
-    ann, bob = checks.issuer.user("ann"), checks.issuer.user("bob")
+    ann, bob = checks.issuer.issue_for_user("ann"), checks.issuer.issue_for_user("bob")
     assert checks.check(bob.subject, ann.capabilities[0]) == "other-subject"
     assert checks.check(ann.subject, ann.capabilities[0], "admin") == "permission-missing"
     assert checks.check(ann.subject, ann.capabilities[0], "read", "zhongkui://cell/keys") == "resource-outside"
@@ -60,7 +60,7 @@ def test_every_rejection_is_a_fact_with_its_reason() -> None:
 
 def test_first_sight_costs_a_verification_for_each_link_and_later_a_look_up_on_each_machine() -> None:
     checks = Checks()
-    ann, bob = checks.issuer.user("ann"), checks.issuer.key_of("user:bob")
+    ann, bob = checks.issuer.issue_for_user("ann"), checks.issuer.derive_key_pair("user:bob")
     narrow = Grant.of((WORKSHOP,), ("read",), 0, DAY)
     child = delegate(ann.capabilities[0], ann.key, "d", "user:bob", bob.public, narrow)
     verify_ns, check_ns = checks.config.verify_cpu, checks.config.check_cpu
@@ -74,7 +74,7 @@ def test_first_sight_costs_a_verification_for_each_link_and_later_a_look_up_on_e
 
 def test_an_update_ends_what_was_known_and_an_older_update_changes_nothing() -> None:
     checks = Checks()
-    ann = checks.issuer.user("ann")
+    ann = checks.issuer.issue_for_user("ann")
     newest = Revocations().with_next_epoch("user:bob").with_next_epoch("user:ann")
     assert checks.check(ann.subject, ann.capabilities[0]) == ""
     checks.authorizer.learn("r0/m0", checks.issuer.keyring, newest)
@@ -87,7 +87,7 @@ def test_an_update_ends_what_was_known_and_an_older_update_changes_nothing() -> 
 
 def test_a_capability_that_ends_between_two_calls_is_rejected_at_the_second() -> None:
     checks = Checks()
-    ann = checks.issuer.user("ann")
+    ann = checks.issuer.issue_for_user("ann")
     assert checks.check(ann.subject, ann.capabilities[0]) == ""
     checks.sim.run_until(7 * DAY + 5 * SECOND + 1)
     assert checks.check(ann.subject, ann.capabilities[0]) == "expired"
@@ -115,7 +115,7 @@ STEPS = st.lists(
 @settings(max_examples=60, deadline=None)
 def test_remembering_never_changes_a_verdict(steps: list[Any]) -> None:
     checks = Checks()
-    users = [checks.issuer.user("ann"), checks.issuer.user("bob")]
+    users = [checks.issuer.issue_for_user("ann"), checks.issuer.issue_for_user("bob")]
     narrow = Grant.of((WORKSHOP,), ("read",), 0, 3 * DAY)
     shown: list[Any] = [user.capabilities[0] for user in users]
     shown.append(delegate(shown[0], users[0].key, "d", "user:bob", users[1].key.public, narrow))
@@ -147,7 +147,7 @@ def test_each_machine_evaluates_times_by_its_own_clock_and_so_does_its_cache() -
         assert checks.authorizer.check("r0/m1", "ann", shown, "read", WORKSHOP).allowed
     # The capabilities of the beginning are older than every clock.
     clocks["r0/m0"].step_wall(-DAY)
-    assert checks.check("user:bob", checks.issuer.user("bob").capabilities[0]) == ""
+    assert checks.check("user:bob", checks.issuer.issue_for_user("bob").capabilities[0]) == ""
 
 
 def test_keys_are_renewed_before_they_end_only_when_the_overlap_allows_it() -> None:

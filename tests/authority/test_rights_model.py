@@ -25,7 +25,7 @@ class Evaluators:
         self.sim = Simulation(seed=1)
         permissions = PermissionsAreJustified()
         for invariant in (permissions, RejectionsAreJustified(permissions)):
-            for kind, subscribe in invariant.subscriptions().items():
+            for kind, subscribe in invariant.build_subscriptions().items():
                 self.sim.facts.subscribe(kind, subscribe)
         self.sim.emit(RulesSet("cell", 100, 1000, 500))
         self.issuer = CredentialIssuer(self.sim, ZhongkuiConfig())
@@ -78,4 +78,4 @@ def test_the_model_and_the_verifier_agree_on_all_short_patterns() -> None:
     links = {pattern: Link("", "", "", "", [pattern], [], 0, 0, 0, "", "", "") for pattern in patterns}
     for one, other in product(patterns, repeat=2):
         assert links[one].covers(other) == Pattern.parse(one).covers(other), (one, other)
-        assert bool(links[one].excess_over(links[other])) != Pattern.parse(one).is_within(Pattern.parse(other))
+        assert bool(links[one].find_excess_over(links[other])) != Pattern.parse(one).is_within(Pattern.parse(other))

@@ -6,18 +6,18 @@ from dataclasses import replace
 
 import pytest
 
-from feitian_sim.experiments.check.aim import focus, focus_roles, timeouts
+from feitian_sim.experiments.check.aim import focus, focus_roles, list_timeouts_ns
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.swarm.fault_sampler import Aim, FaultSampler, FaultTargets
 from feitian_sim.kernel import ScenarioError, Stream
-from feitian_sim.kernel.random_streams import stream_key
+from feitian_sim.kernel.random_streams import derive_stream_key
 from feitian_sim.scenario import build, load, load_text
 
 _S = 1_000_000_000
 
 
 def _sampler(targets: FaultTargets, until_ns: int, timed_share: float = 1.0) -> FaultSampler:
-    main, aiming = (Stream(stream_key(0, 0, "test", purpose, "")) for purpose in ("main", "aim"))
+    main, aiming = (Stream(derive_stream_key(0, 0, "test", purpose, "")) for purpose in ("main", "aim"))
     return FaultSampler(main, targets, until_ns, aiming=aiming, timed_share=timed_share)
 
 
@@ -50,12 +50,12 @@ def test_half_of_the_process_faults_hit_the_processes_that_run_the_databases():
 def test_timeouts_are_found_at_any_depth_and_intervals_are_not():
     """The file states lock_wait, idle, standby_timeout, session, attempt_timeout and deadline. Its heartbeat is none."""
     rds = load("scenarios/check/databases.yaml").scenario.rds
-    assert sorted(time_ns / _S for time_ns in timeouts(rds)) == [0.4, 0.8, 1, 1, 2, 8]
+    assert sorted(time_ns / _S for time_ns in list_timeouts_ns(rds)) == [0.4, 0.8, 1, 1, 2, 8]
 
 
 def test_an_outage_lasts_about_as_long_as_a_timeout_and_ends_within_the_phase():
     draw = _sampler(FaultTargets(("r0/m0",), {}, (), False, aim=Aim(timeouts_ns=((4 * _S,),))), 8 * _S)
-    spans_s = [[int(value[:-2]) / 1e6 for value in draw.outage(100).values()] for _ in range(400)]
+    spans_s = [[int(value[:-2]) / 1e6 for value in draw.draw_outage_timing(100).values()] for _ in range(400)]
     assert all(at >= 0 and lasts >= 2 and at + lasts <= 8 for at, lasts in spans_s)
     # 0.8 to 1.25 times the timeout: half of the draws, and 28 % of the other half. Half of these end before it.
     assert 100 < sum(3.2 <= lasts < 4 for _, lasts in spans_s) < 160

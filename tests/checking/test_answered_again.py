@@ -21,7 +21,7 @@ def after(outcomes: str, *, clients_give_up: bool, at_s: int = 31) -> Answered:
     config = CheckConfig.model_validate({"converge": "20s", "liveness": {"after": "10s", "core": ["r0/m0"]}})
     invariant = Answered(config, Recoverable())
     invariant.clients_give_up = clients_give_up
-    handlers = invariant.subscriptions()
+    handlers = invariant.build_subscriptions()
     for number, sign in enumerate(outcomes):
         outcome = "ok" if sign == "+" else "fail"
         fact = SimpleNamespace(service="x", client="c", number=number, key="k", op="get", outcome=outcome, result="busy")

@@ -63,7 +63,7 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
 def test_oracles_change_nothing():
     generator = TrialGenerator(load(_NUWA, ["check.end_early=null"]))
     # The order of ties is part of the check section, which the other run is without; so are an early end and elision.
-    watched = generator.scenario(replace(generator.trial(3), ties=False, elide=False))
+    watched = generator.build_scenario(replace(generator.draw_trial(3), ties=False, elide=False))
     alone = replace(watched, scenario=watched.scenario.model_copy(update={"check": None}))
     digests = []
     for loaded in (watched, alone):
@@ -75,12 +75,12 @@ def test_oracles_change_nothing():
 
 @pytest.mark.slow
 def test_a_trial_is_the_same_from_its_file():
-    from feitian_sim.experiments.check.failure_scenario import scenario_text
+    from feitian_sim.experiments.check.failure_scenario import format_scenario
     from feitian_sim.scenario import load_text
 
     generator = TrialGenerator(load(_NUWA))
-    trial = generator.trial(11)
-    read = load_text(scenario_text(generator.document(trial, "again", "?")), _CHECKS, "again.yaml")
+    trial = generator.draw_trial(11)
+    read = load_text(format_scenario(generator.dump_scenario(trial, "again", "?")), _CHECKS, "again.yaml")
     platform = Platform(read, 0, tables=False)
     platform.simulate()
     assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
@@ -89,35 +89,35 @@ def test_a_trial_is_the_same_from_its_file():
 @pytest.mark.slow
 def test_a_trial_that_is_cut_short_is_the_same_from_its_file():
     """With drawn ties, a stop for a sample changes the order of later events."""
-    from feitian_sim.experiments.check.failure_scenario import scenario_text
+    from feitian_sim.experiments.check.failure_scenario import format_scenario
 
     generator = TrialGenerator(load(_CHECKS / "monitoring.yaml"))
-    trial = replace(generator.trial(19), after=None, core=(), duration="12000ms", invariants=("SN2",))
-    platform = Platform(load_text(scenario_text(generator.document(trial, "short", "?"))), 0, tables=False)
+    trial = replace(generator.draw_trial(19), after=None, core=(), duration="12000ms", invariants=("SN2",))
+    platform = Platform(load_text(format_scenario(generator.dump_scenario(trial, "short", "?"))), 0, tables=False)
     platform.simulate()
     assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
 
 
 @pytest.mark.slow
 def test_a_trial_finds_its_files_from_another_folder(tmp_path: Path):
-    from feitian_sim.experiments.check.failure_scenario import text_in_folder
+    from feitian_sim.experiments.check.failure_scenario import format_relocated_scenario
 
     generator = TrialGenerator(load(_CHECKS / "queries.yaml"))
     file = tmp_path / "again.yaml"
-    trial = generator.trial(0, triggers=False)
-    file.write_text(text_in_folder(generator.document(trial, "again", "?"), generator.loaded, tmp_path))
+    trial = generator.draw_trial(0, triggers=False)
+    file.write_text(format_relocated_scenario(generator.dump_scenario(trial, "again", "?"), generator.loaded, tmp_path))
     assert sorted(load(file).inputs.values()) == sorted(generator.loaded.inputs.values()) != []
 
 
 @pytest.mark.slow
 def test_what_is_cut_short_in_its_first_phase_still_loads():
     """An error in the platform's code has no invariant to name, and may come long before anything is healed."""
-    from feitian_sim.experiments.check.failure_scenario import scenario_text
+    from feitian_sim.experiments.check.failure_scenario import format_scenario
     from feitian_sim.scenario import load_text
 
     generator = TrialGenerator(load(_NUWA))
-    trial = replace(generator.trial(11), after=None, core=(), duration="300ms")
-    read = load_text(scenario_text(generator.document(trial, "short", "?")), _CHECKS, "short.yaml")
+    trial = replace(generator.draw_trial(11), after=None, core=(), duration="300ms")
+    read = load_text(format_scenario(generator.dump_scenario(trial, "short", "?")), _CHECKS, "short.yaml")
     platform = Platform(read, 0, tables=False)
     platform.simulate()
     assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
@@ -127,8 +127,11 @@ def test_what_is_cut_short_in_its_first_phase_still_loads():
 @pytest.mark.slow
 def test_seeds_differ_and_repeat():
     generator = TrialGenerator(load(_NUWA))
-    assert generator.trial(1) == generator.trial(1)
-    assert evaluate_trial(generator, generator.trial(1)).digest != evaluate_trial(generator, generator.trial(2)).digest
+    assert generator.draw_trial(1) == generator.draw_trial(1)
+    assert (
+        evaluate_trial(generator, generator.draw_trial(1)).digest
+        != evaluate_trial(generator, generator.draw_trial(2)).digest
+    )
 
 
 @pytest.mark.parametrize(
@@ -152,7 +155,7 @@ def test_the_usual_budget_can_be_survived_by_every_log():
     text = "name: usual\nduration: 1h\ncluster: {racks: 5, machines_per_rack: 2}\npangu: {}\ncheck: {}\n"
     check = load_text(text).scenario.check
     assert check is not None
-    assert [check.budget.down_of(members) for members in (1, 3, 5, 7)] == [0, 1, 2, 2]
+    assert [check.budget.compute_max_down(members) for members in (1, 3, 5, 7)] == [0, 1, 2, 2]
 
 
 _USUAL = """
@@ -167,7 +170,7 @@ load: [{kind: write, file_size: 1MiB, clients: 1, think: 1s}]
 def test_default_timeouts_in_a_short_run_raise_no_false_alarm():
     """In seed 3 a server stays away. Pangu waits for it for 15 minutes, so no repair can be due."""
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n"))
-    finding = evaluate_trial(generator, generator.trial(3))
+    finding = evaluate_trial(generator, generator.draw_trial(3))
     assert not finding.failed, finding.text
     assert finding.evaluated["PG1"]
     assert "recovery is NOT checked" in generator.note
@@ -179,16 +182,16 @@ def test_a_bound_that_is_too_short_is_kept_with_a_warning():
     # Only the invariants of repair: a write that meets a dead server can outlast this bound too, and PG8L would be first.
     check = "{converge: 5s, invariants: [PG3, PG3c]}"
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {check}\n"))
-    assert evaluate_trial(generator, generator.trial(7, settings=())).invariant in ("PG3", "PG3c")
+    assert evaluate_trial(generator, generator.draw_trial(7, settings=())).invariant in ("PG3", "PG3c")
     assert "may fail for that reason alone" in generator.note
 
 
 @pytest.mark.slow
 def test_the_default_bound_grows_with_the_timeouts_of_a_long_run():
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 1h\ncheck: {{}}\n"))
-    trial = generator.trial(0)
+    trial = generator.draw_trial(0)
     assert trial.invariants is None
-    assert generator.document(trial, "kept", "")["check"]["converge"] == "2700000000us"
+    assert generator.dump_scenario(trial, "kept", "")["check"]["converge"] == "2700000000us"
 
 
 def test_a_folder_that_cannot_be_written_is_rejected_before_the_hunt(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
@@ -228,7 +231,7 @@ def test_a_run_whose_time_stands_still_is_stopped():
         sim.call_later(0, spin, sim)
 
     generator = TrialGenerator(load(_NUWA, ["check.invariants=[NW1]"]))
-    finding = evaluate_trial(generator, generator.trial(0), lambda sim: sim.call_later(1000, spin, sim))
+    finding = evaluate_trial(generator, generator.draw_trial(0), lambda sim: sim.call_later(1000, spin, sim))
     assert (finding.invariant, finding.time_ns) == ("G8", 1000)
 
 
@@ -248,7 +251,7 @@ faults: [{kind: process-kill, at: 8s, target: {leader: pangu.master}}]
 check: {keep_faults: true, profile: none, invariants: [PG8T]}
 """
     generator = TrialGenerator(load_text(text))
-    finding = evaluate_trial(generator, generator.trial(0))
+    finding = evaluate_trial(generator, generator.draw_trial(0))
     assert not finding.failed, finding.text
     assert finding.probes["a master took over"]
     assert finding.probes["a file was renamed"]

@@ -28,8 +28,8 @@ def test_counting_changes_no_run():
     generator = TrialGenerator(load(_NUWA))
     for seed in range(4):
         plain, counted = (
-            evaluate_trial(generator, generator.trial(seed)),
-            evaluate_trial(generator, generator.trial(seed), coverage=True),
+            evaluate_trial(generator, generator.draw_trial(seed)),
+            evaluate_trial(generator, generator.draw_trial(seed), coverage=True),
         )
         assert (plain.digest, plain.events) == (counted.digest, counted.events)
         assert not plain.exercised
@@ -47,7 +47,7 @@ def test_the_counts_are_those_that_clients_and_servers_report():
         sim.facts.subscribe(MethodTotals, lambda _, fact: calls.update({fact.method: fact.calls}))
 
     counts = evaluate_trial(
-        generator, replace(generator.trial(0), faults=({**fault, "until": "3500ms"},)), record, coverage=True
+        generator, replace(generator.draw_trial(0), faults=({**fault, "until": "3500ms"},)), record, coverage=True
     ).exercised
     assert counts["faults", "machine-slow"] == 3
     assert counts["messages", "nuwa.Write"] == calls["nuwa.Write"] > 0
@@ -59,12 +59,12 @@ def test_the_counts_are_those_that_clients_and_servers_report():
 def test_times_and_seeds_are_summed():
     generator = TrialGenerator(load(_NUWA))
     found = search_seeds(generator, 0, 5, coverage=True).coverage
-    each = [evaluate_trial(generator, generator.trial(seed), coverage=True).exercised for seed in range(5)]
+    each = [evaluate_trial(generator, generator.draw_trial(seed), coverage=True).exercised for seed in range(5)]
     for item, times in found.times.items():
         assert times == sum(counts.get(item, 0) for counts in each)
         assert found.seeds[item] == sum(counts.get(item, 0) > 0 for counts in each)
-    assert "authority.Revoke" in found.never("messages")
-    assert "paxos.Accept" not in found.never("messages")
+    assert "authority.Revoke" in found.list_unexercised("messages")
+    assert "paxos.Accept" not in found.list_unexercised("messages")
 
 
 @pytest.mark.slow

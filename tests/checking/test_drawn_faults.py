@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.check.failure_scenario import scenario_text
+from feitian_sim.experiments.check.failure_scenario import format_scenario
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.config import FAULT_CLASSES
@@ -15,7 +15,7 @@ from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.faults.swarm.trigger_sampler import TriggerKinds
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.lint.rules import targets_exist
+from feitian_sim.scenario.lint.rules import check_fault_targets
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.source.parse import parse
 from tests.support.paths import REPOSITORY
@@ -53,7 +53,7 @@ def _cell(budget: str, profile: str = "swarm", overrides: tuple[str, ...] = ()) 
 
 
 def _drawn(generator: TrialGenerator, seeds: int) -> tuple[str, ...]:
-    return tuple(sorted({line["kind"] for seed in range(seeds) for line in generator.trial(seed).faults}))
+    return tuple(sorted({line["kind"] for seed in range(seeds) for line in generator.draw_trial(seed).faults}))
 
 
 @pytest.fixture(scope="module")
@@ -97,7 +97,7 @@ def test_only_what_the_cluster_has_is_affected():
 def test_lost_disks_and_servers_that_stay_down_are_within_the_budget():
     generator, seen = _cell("{servers_down: 2, disk_loss_probability: 0.5}"), set()
     for seed in range(150):
-        trial = generator.trial(seed, settings=())
+        trial = generator.draw_trial(seed, settings=())
         lost = {
             fault["target"]["machine"]
             for fault in trial.faults
@@ -133,10 +133,10 @@ def _assert_valid_draws(loaded: Loaded, seeds: range, profiles: Collection[str],
         # Validating the settings takes most of the time, so all profiles share those of the first.
         settings = None
         for generator.profile in profiles:
-            trial = generator.trial(seed, triggers=triggers, settings=settings)
+            trial = generator.draw_trial(seed, triggers=triggers, settings=settings)
             settings = trial.knobs
-            scenario = generator.scenario(trial).scenario
-            assert [problem.message for problem in targets_exist(PartialScenario(scenario, source))] == [], (
+            scenario = generator.build_scenario(trial).scenario
+            assert [problem.message for problem in check_fault_targets(PartialScenario(scenario, source))] == [], (
                 generator.profile,
                 seed,
             )
@@ -157,7 +157,7 @@ def test_the_draws_on_an_odd_cluster_are_valid(name: str, tmp_path: Path):
     loaded = load(tmp_path / "odd.yaml")
     _assert_valid_draws(loaded, range(4), PROFILES)
     generator = TrialGenerator(loaded, "amnesia")
-    load_text(scenario_text(generator.document(generator.trial(0), "kept", "")))
+    load_text(format_scenario(generator.dump_scenario(generator.draw_trial(0), "kept", "")))
 
 
 @pytest.mark.slow
@@ -167,16 +167,16 @@ def test_no_draw_is_dropped_where_the_cluster_has_everything(monkeypatch: pytest
     generators = [TrialGenerator(loaded, profile) for profile in PROFILES]
     for generator in generators[1:]:
         generator.trigger_kinds = generators[0].trigger_kinds
-    validated = [generator.trial(seed, settings=()) for generator in generators for seed in range(12)]
+    validated = [generator.draw_trial(seed, settings=()) for generator in generators for seed in range(12)]
     monkeypatch.setattr("feitian_sim.experiments.check.trial._is_valid", lambda *_: True)
-    assert validated == [generator.trial(seed, settings=()) for generator in generators for seed in range(12)]
+    assert validated == [generator.draw_trial(seed, settings=()) for generator in generators for seed in range(12)]
 
 
 @pytest.mark.slow
 def test_a_group_of_two_is_not_split_three_ways():
     """This seed draws a bridge partition of the two FuxiMasters, which ended the run with an unhandled error."""
     generator = TrialGenerator(load(_CHECKS / "fuxi.yaml"), "amnesia")
-    finding = evaluate_trial(generator, generator.trial(900_000))
+    finding = evaluate_trial(generator, generator.draw_trial(900_000))
     assert not finding.failed, finding.text
 
 
@@ -186,7 +186,7 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
     generator, kinds = TrialGenerator(load(_CHECKS / "zones.yaml")), set()
     clients = {f"clients/m{number}" for number in range(3)}
     for seed in range(60):
-        trial = generator.trial(seed, triggers=False, settings=())
+        trial = generator.draw_trial(seed, triggers=False, settings=())
         assert clients <= set(trial.core), seed
         if len(set(generator.targets.servers) - set(trial.core)) == 2:
             kinds.add(trial.faults[-1]["kind"])
@@ -200,5 +200,5 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
 def test_disks_are_lost_only_within_the_drawn_redundancy(check: str, replicas: int, survives_a_loss: bool):
     """A random access file with two replicas takes writes on one."""
     generator = TrialGenerator(load(_CHECKS / f"{check}.yaml"))
-    trials = [generator.trial(seed, triggers=False, settings=(("pangu.replicas", replicas),)) for seed in range(15)]
+    trials = [generator.draw_trial(seed, triggers=False, settings=(("pangu.replicas", replicas),)) for seed in range(15)]
     assert any(line["kind"] in _LOSSES for trial in trials for line in trial.faults) == survives_a_loss

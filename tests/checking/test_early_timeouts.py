@@ -14,7 +14,7 @@ def time_out(left_ms: int, **policy: object) -> NoEarlyTimeouts:
     """Report a timeout with this much time left, of a client whose longest backoff is 1 s before jitter."""
     sim = Simulation(seed=1)
     invariant = NoEarlyTimeouts()
-    for kind, handler in invariant.subscriptions().items():
+    for kind, handler in invariant.build_subscriptions().items():
         sim.facts.subscribe(kind, handler)
     ClientPolicyConfig.model_validate(policy).report_timeout(sim, "ots", left_ms * MILLISECOND)
     return invariant

@@ -19,7 +19,7 @@ from feitian_sim.kernel import SECOND, FactBus, Simulation
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 from feitian_sim.scenario import load
-from feitian_sim.scenario.invariants import invariants_for
+from feitian_sim.scenario.invariants import select_invariants
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 from tests.support.paths import REPOSITORY
@@ -54,13 +54,13 @@ def _oracles(name: str) -> tuple[Checker, Invariant, Callable[[str, int, Any], N
         }
     )
     parts = ("nuwa", "nuwa-history")
-    checker = Checker(config, FactBus(lambda: 0), parts, invariants_for(config, parts))
+    checker = Checker(config, FactBus(lambda: 0), parts, select_invariants(config, parts))
     (found,) = (invariant for invariant in checker.invariants if invariant.id == name)
     return checker, found, partial(_emit, found)
 
 
 def _emit(invariant: Invariant, kind: str, now_ns: int, fact: Any) -> None:
-    invariant.subscriptions()[kind](now_ns, fact)
+    invariant.build_subscriptions()[kind](now_ns, fact)
 
 
 def _on_request(number: int) -> Any:
@@ -77,7 +77,7 @@ def _answer(number: int, outcome: str) -> Any:
 @pytest.mark.slow
 def test_most_seeds_end_early_and_the_others_run_to_their_end():
     early, whole = _generator(0.0), _generator(1.0)
-    trials = [early.trial(seed) for seed in (0, 1)]
+    trials = [early.draw_trial(seed) for seed in (0, 1)]
     ends = [_run(early, trial)[1] for trial in trials]
     assert _SCENARIO.check is not None
     assert all(_SCENARIO.check.faults_until + _QUIET_NS <= end < _END_NS for end in ends), ends
@@ -87,14 +87,14 @@ def test_most_seeds_end_early_and_the_others_run_to_their_end():
 @pytest.mark.slow
 def test_seeds_that_run_on_are_drawn():
     generator = _generator(0.5)
-    ends = [_run(generator, generator.trial(seed))[1] for seed in range(5)]
+    ends = [_run(generator, generator.draw_trial(seed))[1] for seed in range(5)]
     assert 0 < sum(end == _END_NS for end in ends) < 5
 
 
 @pytest.mark.slow
 def test_a_run_ends_at_the_same_time_whoever_evaluates_it():
     generator = _generator(0.0)
-    trial = generator.trial(1)
+    trial = generator.draw_trial(1)
     alone = replace(trial, invariants=("NW6",))
     assert _run(generator, alone)[1] == _run(generator, trial)[1] < _END_NS
 
@@ -103,7 +103,7 @@ def test_a_run_ends_at_the_same_time_whoever_evaluates_it():
 def test_a_core_that_answers_nobody_is_waited_for(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(NuwaClient, "_finish", lambda *_: None)
     generator = _generator(0.0)
-    finding, end_ns = _run(generator, generator.trial(1))
+    finding, end_ns = _run(generator, generator.draw_trial(1))
     assert end_ns == _END_NS
     assert finding.invariant == "NW15"
 
@@ -111,7 +111,7 @@ def test_a_core_that_answers_nobody_is_waited_for(monkeypatch: pytest.MonkeyPatc
 @pytest.mark.slow
 def test_without_a_healed_core_a_run_has_its_whole_length():
     generator = _generator(0.0)
-    assert _run(generator, replace(generator.trial(1), after=None))[1] == _END_NS
+    assert _run(generator, replace(generator.draw_trial(1), after=None))[1] == _END_NS
 
 
 @pytest.mark.parametrize(("until_answered", "started"), [(False, 2), (True, 4)])
@@ -230,7 +230,7 @@ def test_what_does_not_know_better_waits_for_the_bound():
 def test_heartbeats_are_elided_again_once_no_message_can_be_affected(until: str, is_elided: bool):
     generator = _generator(whole=1)
     fault = {"kind": "network-duplicate", "at": "0s", "duration": until, "share": 0.1, "target": {"machine": "r0/m0"}}
-    trial = replace(generator.trial(0), faults=(fault,))
+    trial = replace(generator.draw_trial(0), faults=(fault,))
     explicit, elided = (evaluate_trial(generator, replace(trial, elide=elide)) for elide in (False, True))
     assert not explicit.failed
     assert not elided.failed
@@ -241,7 +241,7 @@ def test_heartbeats_are_elided_again_once_no_message_can_be_affected(until: str,
 def test_heartbeats_are_explicit_only_around_a_fault_of_messages():
     generator = _generator(whole=1)
     fault = {"kind": "network-duplicate", "at": "2s", "duration": "300ms", "share": 1, "target": {"machine": "r0/m0"}}
-    trial = replace(generator.trial(0), faults=(fault,), loads=(), after="3000000us", elide=True)
+    trial = replace(generator.draw_trial(0), faults=(fault,), loads=(), after="3000000us", elide=True)
     affected: dict[int | None, int] = {None: 0, 100 * _MS: 0}
 
     def count(margin_ns: int | None, sim: Simulation) -> None:
@@ -262,7 +262,9 @@ def test_heartbeats_are_explicit_only_around_a_fault_of_messages():
 @pytest.mark.slow
 def test_drawn_faults_of_messages_are_over_when_the_core_is_healed():
     generator = TrialGenerator(load(_NUWA), "network")
-    faults = [fault for seed in range(30) for fault in generator.scenario(generator.trial(seed)).scenario.faults]
+    faults = [
+        fault for seed in range(30) for fault in generator.build_scenario(generator.draw_trial(seed)).scenario.faults
+    ]
     delays = [fault for fault in faults if fault.kind == "network-delay"]
     assert any(delay.delay_jitter for delay in delays)
     assert all(delay.at + delay.jitter + delay.lasting.value <= generator.check.faults_until for delay in delays)

@@ -20,7 +20,7 @@ from feitian_sim.checking.invariant import Invariant, InvariantViolated
 from feitian_sim.dayu import facts as dayu
 from feitian_sim.fuxi import facts as fuxi
 from feitian_sim.fuxi.loads.facts import ServicePlaces, ServiceRequest
-from feitian_sim.fuxi.packages.pangu_source import package_path
+from feitian_sim.fuxi.packages.pangu_source import format_package_path
 from feitian_sim.fuxi.service.facts import PartitionPreloaded, ServiceWanted
 from feitian_sim.hardware import facts as hardware
 from feitian_sim.kernel import SECOND
@@ -30,10 +30,10 @@ from feitian_sim.pangu.facts import core as pangu
 from feitian_sim.pangu.facts import trace
 from feitian_sim.pangu.facts.stripes import PieceDropped, StripeStatus
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
-from feitian_sim.scenario.invariants import invariants_for, list_invariants
+from feitian_sim.scenario.invariants import list_invariants, select_invariants
 from feitian_sim.services.ace import facts as ace
 from feitian_sim.services.ecs import facts as ecs
-from feitian_sim.services.ecs.paths import disk_path
+from feitian_sim.services.ecs.paths import format_disk_path
 from feitian_sim.services.rds import facts as rds
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, Watched
 from feitian_sim.workloads.facts import Invoked, Returned
@@ -106,7 +106,7 @@ def _lost_block(prefix: str, name: str, file: str, crashed: str) -> list[Any]:
     ]
 
 
-_SEGMENT = f"{disk_path('d-1', 0)}0"
+_SEGMENT = f"{format_disk_path('d-1', 0)}0"
 _STALLED = pangu.Operation("client", "load", "open", "/f", 0, SECOND, False, "no answer", 9)
 _STALLED_AT_END = [Unfinished(kind, "read", "load", 0, 1, "/f") for kind in (_STALLED.kind, pangu.ClientPaused.kind)]
 _SERVICE = [ServicePlaces("users", "kv", "00 80"), ServiceWanted("kv", 1, 1, True, "code")]
@@ -178,7 +178,7 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
     ("DY5/joined-late", lambda hit: [*_DEPLOYED, hardware.MachineSwitchedOn(hit(A, B)), _NEXT_BATCH]),
     ("DY5/offline", lambda hit: [*_DEPLOYED, dayu.NodeOffline(hit(A, B), 0), _NEXT_BATCH]),
     ("EC4/unflushed-at-crash", lambda hit: [
-        _written_to(f"{disk_path('d-2', 0)}0", B), *_lost_block("ecs.disk", "d-1", _SEGMENT, hit(A, B))]),
+        _written_to(f"{format_disk_path('d-2', 0)}0", B), *_lost_block("ecs.disk", "d-1", _SEGMENT, hit(A, B))]),
     # The snapshot has the second write, but not the first.
     ("EC5/unflushed-at-crash", lambda hit: [
         _written_to(_SEGMENT, A), 1, ecs.DiskSent("a", "d-1", 1, 0, "x"), 2, ecs.DiskWritten("a", "d-1", 1),
@@ -188,13 +188,13 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
         ecs.WorkUnfinished("ecs", "a boot", hit(OUT, A)), Inspected(60 * SECOND),
         30, ecs.WorkUnfinished("ecs", "a boot", hit(OUT, A)), Inspected(60 * SECOND)]),
     ("FX7L/file-unreadable", lambda hit: [
-        *_SERVICE, _unreadable(package_path(hit("code", "other"), 0)), *_TWO_INSPECTIONS]),
+        *_SERVICE, _unreadable(format_package_path(hit("code", "other"), 0)), *_TWO_INSPECTIONS]),
     ("FX7L/file-unreadable", lambda hit: [
         ServiceWanted("ots", 1, 1, True), PartitionPreloaded("ots", "", "80", "/dataset/1"),
         PartitionPreloaded("ots", "80", "", "/dataset/2"), _unreadable(hit("/dataset/1", "/dataset/2")),
         *_TWO_INSPECTIONS]),
     ("FX7n/file-unreadable", lambda hit: [
-        *_SERVICE, _unreadable(package_path(hit("code", "other"), 0)), *_TWO_INSPECTIONS, END]),
+        *_SERVICE, _unreadable(format_package_path(hit("code", "other"), 0)), *_TWO_INSPECTIONS, END]),
     ("FX7n/request-pending", lambda hit: [
         *_SERVICE, *_TWO_INSPECTIONS, _fact("fuxi.units_wanted", app=hit("kv", "other"), unit=1), END]),
     ("FX7r/file-unreadable", lambda hit: [
@@ -288,11 +288,11 @@ RUN_WIDE = {
 
 def _replay(invariant_id: str, history: list[Any]) -> Invariant:
     """Give a history to an invariant and to those that it may build on, and return it. Raises InvariantViolated."""
-    every = invariants_for(_CONFIG, {part for invariant in list_invariants() for part in invariant.needs})
+    every = select_invariants(_CONFIG, {part for invariant in list_invariants() for part in invariant.needs})
     (tested,) = (invariant for invariant in every if invariant.id == invariant_id)
     for invariant in every:
         invariant.is_evaluating = invariant is tested
-    handlers = [invariant.subscriptions() for invariant in every if invariant.is_built_on or invariant is tested]
+    handlers = [invariant.build_subscriptions() for invariant in every if invariant.is_built_on or invariant is tested]
     now_ns = 10 * SECOND
     for item in history:
         if isinstance(item, int):

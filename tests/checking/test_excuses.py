@@ -12,7 +12,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, InvariantViolated
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.seed_search import SearchResult, remedies
+from feitian_sim.experiments.check.seed_search import SearchResult, suggest_remedies
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.fuxi.invariants.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.fuxi.loads.facts import ServicePlaces, ServiceRequest
@@ -42,7 +42,7 @@ _CONFIG = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2
 def _emit(invariants: list[Invariant], *facts: Any, time_s: int = 10) -> None:
     for fact in facts:
         for invariant in invariants:
-            if handler := invariant.subscriptions().get(fact.kind):
+            if handler := invariant.build_subscriptions().get(fact.kind):
                 handler(time_s * SECOND, fact)
 
 
@@ -105,7 +105,7 @@ def _services(holders: str, path: str) -> tuple[list[Invariant], PartitionsAreSe
 
 
 def _log(app: str, partition: int) -> str:
-    return partition_context.folder_of(app, partition) + "manifest"
+    return partition_context.format_partition_folder(app, partition) + "manifest"
 
 
 @pytest.mark.parametrize(
@@ -210,7 +210,7 @@ def test_the_remedy_for_an_invariant_that_was_always_excused_names_the_excuse():
     found = SearchResult()
     found.evaluated.update({"NW1": 0, "NW9L": 0})
     found.excused.update({"NW1/some-excuse": 2})
-    advice = remedies(TrialGenerator(load(REPOSITORY / "scenarios/check/nuwa.yaml"), "none"), found)
+    advice = suggest_remedies(TrialGenerator(load(REPOSITORY / "scenarios/check/nuwa.yaml"), "none"), found)
     assert advice["NW1"][1].endswith("does not fall under NW1/some-excuse")
     assert "add a load of kind lock" in advice["NW9L"][1]
 
@@ -219,9 +219,9 @@ def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_livenes
     recoverable = InvariantContext(_CONFIG).recoverable
     blank = MemberBlank("nuwa", 0, "r0/m0"), MemberBlank("nuwa", 1, "r1/m0")
     _emit([recoverable], GroupBootstrapped("nuwa", 3), *blank, _failed("r0/m0"), _ROT)
-    assert not recoverable.rejection_reason()
+    assert not recoverable.explain_rejection()
     _emit([recoverable], DiskDamaged("r1/m0/d0", "lost-write", "record 3 of nuwa.log"))
-    assert recoverable.rejection_reason()
+    assert recoverable.explain_rejection()
 
 
 @pytest.mark.slow

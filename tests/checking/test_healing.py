@@ -9,7 +9,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.checked import conclude
-from feitian_sim.experiments.check.cost_limits import scenario_limits
+from feitian_sim.experiments.check.cost_limits import measure_scenario_limits
 from feitian_sim.experiments.check.repeatability import check_repeatable
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import search_seeds
@@ -31,7 +31,7 @@ CONFIG = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "1s
 
 def inspect_each_second(invariant, facts) -> bool:
     """Return whether the invariant is violated by one of ``facts`` a second, from the end of the faults on."""
-    handlers = invariant.subscriptions()
+    handlers = invariant.build_subscriptions()
     try:
         for second, fact in enumerate(facts, 1):
             handlers[fact.kind](second * SECOND, fact)
@@ -104,15 +104,15 @@ def test_work_that_each_reconnection_adds_is_found_shrunk_and_replayed(monkeypat
 @pytest.mark.slow
 def test_a_seed_whose_own_settings_cost_more_is_no_finding():
     generator = TrialGenerator(load(CHECKS / "nuwa.yaml"), "none")
-    generator.limits = dict.fromkeys(scenario_limits(generator), 1)
-    assert not evaluate_trial(generator, generator.trial(0)).failed
+    generator.limits = dict.fromkeys(measure_scenario_limits(generator), 1)
+    assert not evaluate_trial(generator, generator.draw_trial(0)).failed
 
 
 @pytest.mark.slow
 def test_retransmissions_to_a_machine_that_stays_faulty_are_no_leak():
     text = "name: idle\nduration: 20s\ncluster: {racks: 2, machines_per_rack: 2}\nnuwa: {servers: 3}\ncheck: {}"
     generator = TrialGenerator(load_text(text))
-    generator.limits = scenario_limits(generator)
+    generator.limits = measure_scenario_limits(generator)
     flap = {"kind": "network-flap", "at": "1500ms", "period": "1487ms", "down": 0.8, "target": {"machine": "r0/m1"}}
     finding = evaluate_trial(generator, Trial(0, (flap,), (), after="3000000us", core=("r0/m0", "r1/m0", "r1/m1")))
     assert (finding.text, finding.evaluated["RG5"] > 0) == ("", True)
@@ -135,8 +135,8 @@ def test_only_the_timers_of_running_processes_count(sim):
     running, dead, wire = map(sim.owner, ("running", "dead", "wire"))
     for owner in (running, dead, wire):
         owner.call_later(SECOND, noop)
-        owner.timer(SECOND, noop)
-        owner.timer(SECOND, noop).cancel()
+        owner.start_timer(SECOND, noop)
+        owner.start_timer(SECOND, noop).cancel()
     dead.kill()
     assert sim.count_scheduled(exclude=wire) == 2
 
@@ -146,7 +146,7 @@ def test_a_seed_is_repeated_in_another_process_under_the_same_limits(monkeypatch
     generator = TrialGenerator(load(CHECKS / "nuwa.yaml"), "none")
     generator.limits = {"events": 100}
     monkeypatch.setattr("feitian_sim.experiments.check.run_trial.measure_limits", lambda *_: {})
-    assert evaluate_trial(generator, generator.trial(0)).invariant == "G9"
+    assert evaluate_trial(generator, generator.draw_trial(0)).invariant == "G9"
     assert check_repeatable(generator, 0) == []
 
 
@@ -161,7 +161,7 @@ def test_a_member_that_stays_behind_under_load_is_found(monkeypatch):
     applied = ReplicatedLog.applied.fget
     monkeypatch.setattr(ReplicatedLog, "applied", property(lambda log: applied(log) // (1 if log.is_leader else 2)))
     generator = TrialGenerator(load(CHECKS / "busy-files.yaml", ["check.invariants=[RG4]"]), "none")
-    assert "is behind its leader" in evaluate_trial(generator, generator.trial(0)).text
+    assert "is behind its leader" in evaluate_trial(generator, generator.draw_trial(0)).text
 
 
 CELL = """
@@ -211,7 +211,7 @@ def test_lost_chunks_are_not_reported_as_waiting_for_repair(model):
         "faults: [{kind: machine-loss, at: 5s, target: {machine: r5/m2}}]"
     )
     result = build(load_text(scenario)).run()
-    lost = int(result.tables.last("pangu.survival", "lost"))
+    lost = int(result.tables.find_last("pangu.survival", "lost"))
     assert list_unhealthy(result) == [f"data was lost for good: {lost} of 128 chunks"]
 
 

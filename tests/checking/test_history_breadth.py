@@ -32,7 +32,7 @@ from feitian_sim.workloads.facts import Invoked, Returned
 )
 def test_an_operation_after_one_write(op: str, argument: str, result: str, is_legal: bool) -> None:
     checker = LinearizableRows()
-    handlers = checker.subscriptions()
+    handlers = checker.build_subscriptions()
     for number, step in enumerate([("put", "a", ""), (op, argument, result)]):
         handlers["history.invoked"](2 * number, Invoked("ots.rows", "load", "c", number, "g1/r0", *step[:2]))
         handlers["history.returned"](2 * number + 1, Returned("load", "c", number, "ok", step[2]))

@@ -148,7 +148,7 @@ def test_adding_a_key_does_not_shift_the_other_draws(key: str, override: str):
     listed = "check.knobs={nuwa.log.window: [1, 4, 16]}"
 
     def draw_others(*overrides: str) -> list[dict[str, Any]]:
-        trials = (_generator("chunks", *overrides).trial(seed, triggers=False) for seed in range(4))
+        trials = (_generator("chunks", *overrides).draw_trial(seed, triggers=False) for seed in range(4))
         return [{name: value for name, value in trial.knobs if not name.startswith(key)} for trial in trials]
 
     added = (override,) if override.startswith("check") else (listed, override)
@@ -158,16 +158,18 @@ def test_adding_a_key_does_not_shift_the_other_draws(key: str, override: str):
 def test_drawn_checkpoints_reach_the_run_and_the_saved_trial():
     generator = _generator("fuxi")
     key = next(option.key for option in generator.knobs.options if option.name == "checkpoint_every")
-    trial = generator.trial(0, triggers=False, settings=((key, "30ms"),))
-    saved = load_text(json.dumps(generator.document(trial, "saved", "Same?"))).scenario
-    assert saved.load == generator.scenario(trial).scenario.load != generator.loaded.scenario.load
+    trial = generator.draw_trial(0, triggers=False, settings=((key, "30ms"),))
+    saved = load_text(json.dumps(generator.dump_scenario(trial, "saved", "Same?"))).scenario
+    assert saved.load == generator.build_scenario(trial).scenario.load != generator.loaded.scenario.load
 
 
 @pytest.mark.slow
 def test_fewer_servers_stay_down_with_less_drawn_redundancy():
     def count_smallest_core(redundancy: str) -> int:
         settings = (("pangu.redundancy", redundancy),)
-        return min(len(_generator("chunks").trial(seed, triggers=False, settings=settings).core) for seed in range(20))
+        return min(
+            len(_generator("chunks").draw_trial(seed, triggers=False, settings=settings).core) for seed in range(20)
+        )
 
     assert count_smallest_core("replicas-2") > count_smallest_core("replicas-3")
 
@@ -200,9 +202,13 @@ def test_of_two_settings_in_conflict_the_first_stays():
 @pytest.mark.slow
 def test_a_saved_trial_has_the_settings_that_ran():
     generator = _generator("everything")
-    trial = max((generator.trial(seed, triggers=False) for seed in range(4)), key=lambda trial: len(trial.knobs))
-    saved = load_text(json.dumps(generator.document(trial, "saved", "Same?")), _CHECKS).scenario
-    assert saved.configured() == generator.scenario(trial).scenario.configured() != generator.loaded.scenario.configured()
+    trial = max((generator.draw_trial(seed, triggers=False) for seed in range(4)), key=lambda trial: len(trial.knobs))
+    saved = load_text(json.dumps(generator.dump_scenario(trial, "saved", "Same?")), _CHECKS).scenario
+    assert (
+        saved.collect_configs()
+        == generator.build_scenario(trial).scenario.collect_configs()
+        != generator.loaded.scenario.collect_configs()
+    )
 
 
 def test_only_listed_values_are_drawn_without_randomize():
@@ -215,10 +221,10 @@ def test_only_listed_values_are_drawn_without_randomize():
 @pytest.mark.slow
 def test_a_trial_with_settings_and_delays_replays_with_the_same_digest():
     generator = _generator("three")
-    trials = map(generator.trial, range(50))
+    trials = map(generator.draw_trial, range(50))
     trial = next(
         drawn for drawn in trials if len(drawn.knobs) > 6 and any(line["kind"] == "random-delay" for line in drawn.faults)
     )
-    platform = Platform(load_text(json.dumps(generator.document(trial, "saved", "Same?"))), 0, tables=False)
+    platform = Platform(load_text(json.dumps(generator.dump_scenario(trial, "saved", "Same?"))), 0, tables=False)
     platform.simulate()
     assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.checking.history import MULTI, UNKNOWN, History, Operation, Part
 from feitian_sim.checking.linearizability import Verdict, check, check_all
 from feitian_sim.checking.models import Register, Rejection
-from feitian_sim.checking.register_zones import first_failure, spans_of
+from feitian_sim.checking.register_zones import compute_spans, find_first_failure
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.support.checking.brute import EFFECTS, explains, random_history
 from tests.support.checking.rows import Row, evaluated, seen
@@ -24,7 +24,9 @@ class Plain:
 
     def __init__(self) -> None:
         register = Register()
-        self.initial, self.step, self.observes = register.initial, register.step, register.observes
+        self.create_initial_state = register.create_initial_state
+        self.step = register.step
+        self.observes = register.observes
 
 
 def test_nothing_is_legal() -> None:
@@ -68,7 +70,7 @@ def test_an_unknown_write_does_not_show_up_before_its_call_nor_vanish_again() ->
 def test_an_operation_that_failed_had_no_effect() -> None:
     history = History()
     history.fail(history.invoke("a", "k", "write", 1, 0), 1)
-    history.ok(history.invoke("b", "k", "get", None, 2), 1, 3)
+    history.record_ok(history.invoke("b", "k", "get", None, 2), 1, 3)
     assert check(history.operations, Register()).verdict == "illegal"
 
 
@@ -125,15 +127,15 @@ def test_of_two_equal_unknown_operations_the_one_bound_to_its_client_does_not_ho
 
 def test_zones_see_a_value_read_before_it_was_written() -> None:
     history = seen(("b", "get", None, 1, 0, 1), ("a", "write", 1, None, 2, 3))
-    spans = spans_of(history.operations, None)
+    spans = compute_spans(history.operations, None)
     assert spans is not None
-    assert first_failure(spans, None) is history.operations[0]
+    assert find_first_failure(spans, None) is history.operations[0]
 
 
 def test_zones_are_for_clients_that_call_again_at_once_but_not_where_they_meet() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 5), ("a", "get", None, 1, 5, 7), ("b", "get", None, 1, 1, 4)]
-    assert spans_of(seen(*rows).operations, None) is not None
-    assert spans_of(seen(*rows, ("c", "get", None, 1, 5, 9)).operations, None) is None
+    assert compute_spans(seen(*rows).operations, None) is not None
+    assert compute_spans(seen(*rows, ("c", "get", None, 1, 5, 9)).operations, None) is None
 
 
 def test_zones_decide_where_the_search_has_no_time() -> None:
@@ -170,15 +172,15 @@ def test_many_unknown_deletes_count_as_one_choice() -> None:
 def test_ten_thousand_operations_need_no_recursion() -> None:
     history = History()
     for number in range(10_000):
-        history.ok(history.invoke("a", "k", "put", number, number), number + 1, number)
+        history.record_ok(history.invoke("a", "k", "put", number, number), number + 1, number)
     assert check(history.operations, Register()).legal
 
 
 def test_each_key_is_evaluated_by_itself() -> None:
     history = History()
-    history.ok(history.invoke("a", "/good", "create", "v", 0), None, 1)
-    history.ok(history.invoke("a", "/bad", "get", None, 2), "v", 3)
-    history.ok(history.invoke("a", "/dir/", "names", None, 4), (), 5)
+    history.record_ok(history.invoke("a", "/good", "create", "v", 0), None, 1)
+    history.record_ok(history.invoke("a", "/bad", "get", None, 2), "v", 3)
+    history.record_ok(history.invoke("a", "/dir/", "names", None, 4), (), 5)
     verdicts = check_all(history, lambda key: Directory() if key.endswith("/") else TreeNode())
     assert [(verdict.name, verdict.verdict) for verdict in verdicts] == [
         ("/good", "legal"),
@@ -191,10 +193,10 @@ def test_a_multi_joins_its_keys_and_is_atomic() -> None:
     def transfer(first: object, second: object) -> list[Verdict]:
         history = History()
         both = (Part("x", "write", 1), Part("y", "write", 1))
-        history.ok(history.invoke("a", "x", MULTI, both, 0), (None, None), 10)
-        history.ok(history.invoke("b", "x", "get", None, 1), first, 2)
-        history.ok(history.invoke("b", "y", "get", None, 3), second, 4)
-        history.ok(history.invoke("b", "z", "get", None, 5), None, 6)
+        history.record_ok(history.invoke("a", "x", MULTI, both, 0), (None, None), 10)
+        history.record_ok(history.invoke("b", "x", "get", None, 1), first, 2)
+        history.record_ok(history.invoke("b", "y", "get", None, 3), second, 4)
+        history.record_ok(history.invoke("b", "z", "get", None, 5), None, 6)
         return check_all(history, lambda key: Register())
 
     assert [(verdict.name, verdict.verdict) for verdict in transfer(1, 1)] == [("x + y", "legal"), ("z", "legal")]
@@ -205,10 +207,10 @@ def test_a_multi_joins_its_keys_and_is_atomic() -> None:
 def test_a_multi_that_was_rejected_did_nothing_and_must_have_had_a_reason() -> None:
     def rejected(reason: Rejection, value: object) -> str:
         history = History()
-        history.ok(history.invoke("a", "x", "create", 0, 0), None, 1)
+        history.record_ok(history.invoke("a", "x", "create", 0, 0), None, 1)
         both = (Part("x", "put", 1), Part("y", "put", 1))
-        history.ok(history.invoke("a", "x", MULTI, both, 2), reason, 3)
-        history.ok(history.invoke("a", "x", "get", None, 4), value, 5)
+        history.record_ok(history.invoke("a", "x", MULTI, both, 2), reason, 3)
+        history.record_ok(history.invoke("a", "x", "get", None, 4), value, 5)
         (verdict,) = check_all(history, lambda key: TreeNode())
         return verdict.verdict
 
@@ -221,8 +223,8 @@ def test_groups_are_joined_over_common_keys() -> None:
     history = History()
     for number, keys in enumerate((("a", "b"), ("c", "d"), ("e", "e"), ("d", "b"))):
         history.invoke("x", keys[0], MULTI, tuple(Part(key, "write", number) for key in keys), number)
-    assert [group.keys for group in history.groups()] == [("a", "b", "c", "d"), ("e",)]
-    assert [len(group.operations) for group in history.groups()] == [3, 1]
+    assert [group.keys for group in history.split_into_groups()] == [("a", "b", "c", "d"), ("e",)]
+    assert [len(group.operations) for group in history.split_into_groups()] == [3, 1]
 
 
 def two_registers(chance: random.Random) -> History:
@@ -244,7 +246,7 @@ def two_registers(chance: random.Random) -> History:
             running.append((operation, results if operation.op == MULTI else results[0]))
         if running and chance.random() < 0.6:
             operation, result = running.pop(chance.randrange(len(running)))
-            history.ok(operation, result, now)
+            history.record_ok(operation, result, now)
     return history
 
 
@@ -286,9 +288,9 @@ def test_zones_and_search_and_all_orders_agree_on_registers_with_unique_values()
         assert verdict.legal == searched.legal == legal, (seed, operations)
         assert replays(verdict, Register()), (seed, operations)
         found[verdict.verdict] += 1
-        spans = spans_of(operations, None)
+        spans = compute_spans(operations, None)
         by_zones += spans is not None
-        assert spans is None or (first_failure(spans, None) is None) == legal
+        assert spans is None or (find_first_failure(spans, None) is None) == legal
         if not legal and spans is not None:
             assert fails_there(verdict, operations), (seed, operations)
     assert min(found["legal"], found["illegal"]) >= 600, found

@@ -19,7 +19,7 @@ NO_NODE, EXISTS, BAD_VERSION = Rejection.NO_NODE, Rejection.EXISTS, Rejection.BA
 
 def reported(model: Deterministic, *calls: tuple[Any, ...]) -> list[object]:
     """The results of operations one after the other."""
-    state, results = model.initial(), []
+    state, results = model.create_initial_state(), []
     for op, *argument in calls:
         result, state = model.apply(state, op, argument[0] if argument else None)
         results.append(result)
@@ -95,13 +95,13 @@ def test_a_part_sees_what_the_parts_before_it_did() -> None:
 @pytest.mark.parametrize("model", [Register(), TreeNode(), TokenFile()])
 def test_an_operation_that_there_is_not_is_a_mistake(model: Deterministic) -> None:
     with pytest.raises(ValueError, match="has no operation fly"):
-        model.apply(model.initial(), "fly", None)
+        model.apply(model.create_initial_state(), "fly", None)
 
 
 @pytest.mark.parametrize(("kind", "model"), [("register", Register()), ("tree", TreeNode()), ("file", TokenFile())])
 def test_results_are_those_of_the_rules_written_a_second_time(kind: str, model: Deterministic) -> None:
     for seed in range(300):
-        chance, world, state = random.Random(seed), {}, model.initial()
+        chance, world, state = random.Random(seed), {}, model.create_initial_state()
         for number in range(20):
             op = chance.choice(OPS[kind])
             argument: Any = (number, chance.randrange(4)) if op == "cas" else None if op == "delete" else number

@@ -32,8 +32,8 @@ class _Service:
 
     def notify(self, time_s: int, fact: Any) -> None:
         for invariant in (self._core, self.invariant):
-            if fact.kind in invariant.subscriptions():
-                invariant.subscriptions()[fact.kind](time_s * SECOND, fact)
+            if fact.kind in invariant.build_subscriptions():
+                invariant.build_subscriptions()[fact.kind](time_s * SECOND, fact)
 
     def load(self, time_s: int, number: int) -> None:
         low, high = ("", "80") if number == 1 else ("80", "")

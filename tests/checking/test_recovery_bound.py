@@ -62,7 +62,7 @@ def test_the_bound_is_three_times_the_longest_wait(section: str, check: str, con
 @pytest.mark.slow
 def test_a_slow_election_raises_no_false_alarm():
     generator = _create_generator("extends: zookeeper\ncheck: {faults_until: 20s}", duration="150s")
-    finding = evaluate_trial(generator, generator.trial(7100000))
+    finding = evaluate_trial(generator, generator.draw_trial(7100000))
     assert not finding.failed, finding.text
     assert finding.evaluated["RG2"]
 
@@ -78,7 +78,7 @@ def test_a_slow_election_raises_no_false_alarm():
 )
 def test_a_machine_that_keeps_flapping_cannot_stay_the_leader(text: str, timeout_s: float):
     generator = _create_generator(text)
-    faults = [fault for seed in range(20) for fault in generator.trial(seed, triggers=False).faults]
+    faults = [fault for seed in range(20) for fault in generator.draw_trial(seed, triggers=False).faults]
     flaps = [fault for fault in faults if fault["kind"] == "network-flap" and "duration" not in fault]
     assert min(flap["down"] * parse_duration(flap["period"]) for flap in flaps) > timeout_s * SECOND
 

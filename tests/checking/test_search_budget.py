@@ -31,7 +31,7 @@ class _Closed(Fact):
 
 def test_pairs_are_per_process_and_codes_have_no_names_in_them():
     bus, seen = FactBus(lambda: 0), Behaviours()
-    bus.observe(seen.of)
+    bus.observe(seen.create_subscriber)
     assert not bus.wants(_Opened)
     facts = [_Opened("a"), _Opened("b"), _Closed("a", "busy"), _Closed("b", "r0/m1 is down"), _Opened("b")]
     for time_ns, item in enumerate(facts):
@@ -48,14 +48,14 @@ def test_pairs_are_per_process_and_codes_have_no_names_in_them():
 @pytest.mark.slow
 def test_the_search_ends_with_the_seed_that_exhausts_the_budget(capsys: pytest.CaptureFixture[str]):
     generator = TrialGenerator(load(_NUWA))
-    unobserved = [evaluate_trial(generator, generator.trial(seed)) for seed in range(3)]
+    unobserved = [evaluate_trial(generator, generator.draw_trial(seed)) for seed in range(3)]
     two = unobserved[0].events + unobserved[1].events
     assert search_seeds(generator, 0, None, budget=two).seeds == 2
     assert search_seeds(generator, 0, 1, budget=two).seeds == 1
     found = search_seeds(generator, 0, None, budget=two + 1, coverage=True)
     assert list(found.digests.values()) == [finding.digest for finding in unobserved]
-    each = [evaluate_trial(generator, generator.trial(seed), behaviours=True).behaviours for seed in range(3)]
-    assert [found.behaviours_after(seeds) for seeds in range(4)] == [len(set().union(*each[:n])) for n in range(4)]
+    each = [evaluate_trial(generator, generator.draw_trial(seed), behaviours=True).behaviours for seed in range(3)]
+    assert [found.count_behaviours_after(seeds) for seeds in range(4)] == [len(set().union(*each[:n])) for n in range(4)]
     invoke(["check", str(_NUWA), "--budget", str(two + 1), "--double", "0", "--no-shrink", "--json", "-q"])
     document = json.loads(capsys.readouterr().out)
     assert (document["seeds"], document["events"]) == (3, found.events)

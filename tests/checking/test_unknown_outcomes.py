@@ -11,7 +11,7 @@ from feitian_sim.workloads.facts import Invoked, Returned
 
 
 def test_an_operation_may_be_lost_before_the_first_master_and_not_later() -> None:
-    is_reachable = EverythingEnds().subscriptions()
+    is_reachable = EverythingEnds().build_subscriptions()
 
     def lost(service: str) -> None:
         is_reachable["history.invoked"](0, Invoked(service, "load", "client", 1, "/a", "create", ""))

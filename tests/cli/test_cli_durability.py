@@ -55,15 +55,15 @@ def answer(cell: Path, capsys: pytest.CaptureFixture[str]):
 
 @pytest.mark.slow
 def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: Path):
-    findings = LossEstimator(load(cell, LIKELY, runs=130)).verdict().findings
+    findings = LossEstimator(load(cell, LIKELY, runs=130)).reach_verdict().findings
     # Either replica fails, and the other one within the two days.
     exact = Estimate.exact(500 * 2 * 0.7 * 0.7 * 2 / 365.25).widen(0.03)
     for finding in findings.values():
         assert not finding.refused
         assert finding.losses.groups.error_ratio < 0.12
-        assert max(finding.losses.groups.errors_above(exact), exact.errors_above(finding.losses.groups)) < 3
+        assert max(finding.losses.groups.count_errors_above(exact), exact.count_errors_above(finding.losses.groups)) < 3
     plain, biased = (findings[method].losses.incidents for method in ("plain", "biasing"))
-    assert max(plain.errors_above(biased), biased.errors_above(plain)) < 3
+    assert max(plain.count_errors_above(biased), biased.count_errors_above(plain)) < 3
 
 
 @pytest.mark.slow
@@ -163,7 +163,7 @@ def test_repairs_without_room_make_the_answer_a_bound(cell: Path):
         "faults=[{kind: machine-loss, at: 1h, target: {machine: r0/m0}}]",
         "durability.horizon=4h",
     )
-    assert "repairs are stuck" in LossEstimator(load(cell, settings, runs=2)).verdict().answer.left_out
+    assert "repairs are stuck" in LossEstimator(load(cell, settings, runs=2)).reach_verdict().answer.left_out
 
 
 @pytest.mark.slow
@@ -226,6 +226,6 @@ validation:
         "{precision: 0.05}", "{repair: {time: {kind: exponential, mean: 1h}}}"
     )
     cell.write_text(stated + rows, encoding="utf-8")
-    right, wrong, other = (row.document() for row in validate(cell, quick=False, data=(), listener=None))
+    right, wrong, other = (row.dump() for row in validate(cell, quick=False, data=(), listener=None))
     assert (right["ok"], right["method"], wrong["ok"]) == (True, "failure biasing", False)
     assert (other["ok"], other["not_expressed"]) == (None, "It has no unit.")

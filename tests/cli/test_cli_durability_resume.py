@@ -13,7 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.risks import estimate_yearly_risks
 from feitian_sim.experiments.durability import task
-from feitian_sim.experiments.studies.status import status_of
+from feitian_sim.experiments.studies.status import read_status
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.scenario import load
@@ -39,7 +39,7 @@ def cell(tmp_path: Path) -> Path:
 
 @pytest.mark.slow
 def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsys):
-    whole, calls, original = durability(cell, **OPTIONS, output=cell.parent / "whole").document, [], task.variant_document
+    whole, calls, original = durability(cell, **OPTIONS, output=cell.parent / "whole").document, [], task.assess_variant
 
     def stopping(loaded, *more):
         calls.append(loaded.scenario.pangu.scheme.width)
@@ -47,19 +47,19 @@ def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsy
             raise MemoryError
         return original(loaded, *more)
 
-    monkeypatch.setattr(task, "variant_document", stopping)
+    monkeypatch.setattr(task, "assess_variant", stopping)
     with pytest.raises(MemoryError):
         durability(cell, **OPTIONS, output=cell.parent / "out")
     cell.unlink()
     (kept,) = (cell.parent / "out").iterdir()
-    status = status_of(kept)
+    status = read_status(kept)
     assert (status.state, status.finished, status.runs) == ("stopped", 1, 2)
     assert invoke(["resume", str(kept), "--json", "-q", "--no-figures"]) == ExitCode.DONE
     document = json.loads(capsys.readouterr().out)
     folder = document.pop("directory")
     assert (calls, {key: document[key] for key in whole}) == ([2, 3, 3], whole)
     assert document["target"]["reached_by"] == ["3"]
-    assert status_of(Path(folder)).state == "finished"
+    assert read_status(Path(folder)).state == "finished"
 
 
 @pytest.mark.slow

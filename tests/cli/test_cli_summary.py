@@ -14,7 +14,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import measure_whole_run
 from tests.support.paths import REPOSITORY
@@ -157,7 +157,7 @@ def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -
         "error": np.array(["", "NoSuchKey", "InternalError"]),
     }
     tables = Tables(lambda kind: facts if kind == "oss.operation" else {}, duration_s=3.0)
-    requests = requests_of(tables, "web", ["oss.operation"], SUBSYSTEMS)
+    requests = collect_load_requests(tables, "web", ["oss.operation"], SUBSYSTEMS)
     assert requests is not None
     stats = measure_whole_run(requests)
     assert stats is not None

@@ -45,9 +45,9 @@ def batches(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
 
     def outcomes(engine: LocalEngine, tasks: Any) -> Any:
         found.append((engine.jobs, len(tasks)))
-        return InProcessEngine().outcomes(tasks)
+        return InProcessEngine().run_tasks(tasks)
 
-    monkeypatch.setattr(LocalEngine, "outcomes", outcomes)
+    monkeypatch.setattr(LocalEngine, "run_tasks", outcomes)
     return found
 
 
@@ -141,4 +141,4 @@ def test_a_bug_in_a_task_is_raised_as_without_workers(queue: Path, tmp_path: Pat
     task = DocumentTask(ScenarioSpec.of(load(queue)), tmp_path / "task", "bug", "bug.json", compute=divmod)
     for engine in (InProcessEngine(), LocalEngine(2)):
         with closing(engine), pytest.raises(TypeError, match="divmod"):
-            list(engine.outcomes({0: task}))
+            list(engine.run_tasks({0: task}))

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.replay.verify import verify
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.scenario import load_text
 from tests.support.studies import run
@@ -31,9 +31,7 @@ def folder(tmp_path: Path) -> Path:
 
 def _edit_manifest(folder: Path, **values: object) -> None:
     manifest = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
-    (folder / "manifest.json").write_text(
-        json.dumps(manifest | {"files": file_hashes(folder)} | values), encoding="utf-8"
-    )
+    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": hash_files(folder)} | values), encoding="utf-8")
 
 
 @pytest.mark.slow

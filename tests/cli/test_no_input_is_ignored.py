@@ -193,12 +193,12 @@ def test_labels_are_no_formulas_but_powers_of_ten_are(has_host):
     axes = [Figure().add_subplot()] if has_host else None
     with paper_style():
         builder = FigureBuilder([2.0], axes=axes)
-        panel = builder.panel("a", Scale(1.0, ""), Scale(1.0, ""), DOLLARS)
+        panel = builder.add_panel("a", Scale(1.0, ""), Scale(1.0, ""), DOLLARS)
         panel.axes.plot([1, 2], [1, 1e6])
         panel.axes.set_xticks([1, 2], [DOLLARS, "b"])
         panel.axes.set_yscale("log")
     drawing = builder.finish("a", "a", "a")
-    assert drawing.image("svg")
+    assert drawing.render_image("svg")
     powers = panel.axes.get_yticklabels()
     assert powers
     assert all(label.get_parse_math() and "10^" in label.get_text() for label in powers)

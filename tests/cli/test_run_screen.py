@@ -74,7 +74,7 @@ def _build_two_failovers() -> Answer:
 
 def test_two_failovers_are_two_rows_without_answers() -> None:
     answer = _build_two_failovers()
-    assert Answer.from_document(answer.document()) == answer
+    assert Answer.from_document(answer.dump()) == answer
     sections = [tabulate_timeline(answer), tabulate_phases(answer, answer.loads[0])]
     lines = [
         " ".join(line.split()) for line in format_screen(Report(title="", sections=sections), width=120).splitlines()

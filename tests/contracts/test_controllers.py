@@ -12,7 +12,7 @@ from feitian_sim.dayu.gates import Soak
 from feitian_sim.dayu.messages import ProcessState
 from feitian_sim.fuxi.scheduler.machine_choice.policy import draw_machine
 from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.scenario.load import load, load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 from feitian_sim.services.ace.config import ScaleConfig
@@ -27,7 +27,7 @@ def run(case: str, *overrides: str) -> RunResult:
 
 
 def facts(result: RunResult, kind: str, **values: Any) -> list[dict[str, Any]]:
-    columns = rows(result.tables.columns(kind), **values)
+    columns = select_rows(result.tables.columns(kind), **values)
     return [dict(zip(columns, row, strict=True)) for row in zip(*(c.tolist() for c in columns.values()), strict=True)]
 
 

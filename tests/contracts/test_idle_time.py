@@ -46,6 +46,6 @@ def test_the_set_up_of_a_load_does_not_dilute_its_rate(mix: str, tmp_path: Path)
             tmp_path,
         )
     ).run()
-    operations = result.tables.settled("pangu.operation", load="online")
+    operations = result.tables.select_after_warmup("pangu.operation", load="online")
     latency_s = (operations["time_s"] - operations["start_s"]).mean()
     assert result.metrics["pangu.goodput_per_s"] == pytest.approx(1 / (0.1 + latency_s), rel=0.05)

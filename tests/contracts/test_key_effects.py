@@ -15,11 +15,11 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MICROSECOND, SECOND, Simulation
 from feitian_sim.scenario import Loaded, build, load_text
 from feitian_sim.scenario.validation_config import Published
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.ots.config import OtsConfig
 from feitian_sim.services.ots.messages import Write
 from feitian_sim.services.ots.rows import Blob
-from feitian_sim.services.ots.wiring import _service_description
+from feitian_sim.services.ots.wiring import _build_service_description
 from tests.support.pangu.cell_harness import CellHarness
 from tests.support.services.ecs_harness import EcsHarness
 from tests.support.services.odps_harness import OdpsHarness
@@ -66,7 +66,7 @@ def test_a_message_waits_for_half_a_nic_quantum(sim: Simulation, nic: str, quant
     cluster = {"racks": 1, "machines_per_rack": 3, "machine": {"nic": nic}}
     center = DataCenter(sim, ClusterConfig.model_validate({**cluster, "sharing": {"nic_quantum": f"{quantum_kb}kB"}}))
     network, (source, target, other) = center.network, center.machines
-    idle_ns, waits_ns = network.message_latency_ns(source, other, 100), list[int]()
+    idle_ns, waits_ns = network.compute_message_latency_ns(source, other, 100), list[int]()
     network.transfer(source, target, 10**12, on_done=pytest.fail, on_fail=pytest.fail)
     for at_ns in np.random.default_rng(1).integers(SECOND, 20 * SECOND, 1000).tolist():
         sim.call_at(at_ns, network.send, source, other, 100, None, lambda at_ns=at_ns: waits_ns.append(sim.now - at_ns))
@@ -139,8 +139,8 @@ def test_no_migration_off_a_host_starts_after_evacuation_timeout(timeout: str, l
     host, platform, remaining = harness.host_of(names[0]), harness.platform, list[int]()
     for name in names[1:]:
         harness.do(harness.user().migrate(name, host))
-    operator = platform.kuafu.endpoint(
-        harness.sim.owner("operator"), platform.datacenter.machines[0], 9_999, platform.identities.operator()
+    operator = platform.kuafu.open_endpoint(
+        harness.sim.owner("operator"), platform.datacenter.machines[0], 9_999, platform.identities.issue_for_operator()
     )
     harness.cell.drains(operator, host, False, lambda: remaining.append(len(harness.cell.hosts[host].guests)))
     harness.run(60)
@@ -180,7 +180,7 @@ def test_writes_wait_when_stall_memtables_are_full(memtables: int, stalls: bool)
 
 def test_max_partitions_limits_splits_but_not_the_initial_partitions():
     config = OtsConfig(max_partitions=3)
-    limits = [_service_description(config, bounds).partitions for bounds in ((b"",), (b"", b"a", b"b", b"c"))]
+    limits = [_build_service_description(config, bounds).partitions for bounds in ((b"",), (b"", b"a", b"b", b"c"))]
     assert [partitions and partitions.max for partitions in limits] == [3, 4]
 
 
@@ -203,7 +203,7 @@ def test_a_shared_file_is_rewritten_below_rewrite_threshold(threshold: str, is_r
     client = harness.objects()
     harness.do(client.create_bucket("photos"))
     for number in range(60):
-        harness.do(client.put("photos", f"{number}", content_of(f"{number}", 50_000)))
+        harness.do(client.put("photos", f"{number}", create_content(f"{number}", 50_000)))
     harness.do(*(client.delete("photos", f"{number}") for number in range(0, 60, 4)))
     harness.run(harness.sim.now / SECOND + 120)
     assert bool(harness.table("oss.file_rewritten")) == is_rewritten

@@ -12,7 +12,7 @@ from pydantic import BaseModel
 import feitian_sim
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.jit.compiled import set_compile_mode
-from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.runtime.option_lint import walk_models
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.key_reads import record_reads
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, LOAD_KEYS
@@ -173,7 +173,7 @@ def _batched_reads(text: str) -> dict[str, bool]:
     with set_compile_mode("never"), record_reads() as reads:
         build(loaded).run()
     # The cluster derives the kinds of its machines from copies of its sections.
-    own = {id(model) for _, model in models_in(loaded.scenario)}
+    own = {id(model) for _, model in walk_models(loaded.scenario)}
     in_copies = {(type(model), field) for (number, field), model in reads.items() if number not in own}
     leaves = (leaf for section in _SECTIONS for leaf in _leaves(getattr(loaded.scenario, section), section))
     return {key: (id(model), field) in reads or (type(model), field) in in_copies for key, model, field in leaves}

@@ -9,11 +9,11 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.checked import prepare
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.kernel.measures.request_latency import loads_of
+from feitian_sim.kernel.measures.request_latency import read_load_names
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.overload_metrics import recovery_of
+from feitian_sim.runtime.overload_metrics import measure_recovery
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.platform.wiring import RunResult
 
 _BASE = "name: t\nduration: 2s\ncluster: {racks: 4, machines_per_rack: 1}\nnuwa: {servers: 3}\n"
@@ -34,7 +34,7 @@ def _failing(keys: str, role: str = "nuwa.server") -> str:
 
 
 def _requests(result: RunResult, load: str, kind: str) -> LoadRequests:
-    found = requests_of(result.tables, load, [kind], result.loaded.scenario.measured)
+    found = collect_load_requests(result.tables, load, [kind], result.loaded.scenario.measured)
     assert found is not None
     return found
 
@@ -67,7 +67,7 @@ def test_an_rpc_failure_that_hits_no_call_gets_one_warning(keys: str, count: int
 def test_without_faults_no_request_of_a_history_fails(kind: str, keys: str, fact: str, systems: tuple[str, ...]):
     result = _run(*systems, f"load=[{{kind: {kind}, {keys}}}]")
     ended = result.tables.columns(fact)
-    assert (ended["error"][loads_of(ended) == kind] != "").any()
+    assert (ended["error"][read_load_names(ended) == kind] != "").any()
     assert not _requests(result, kind, fact).failed.any()
 
 
@@ -92,7 +92,7 @@ def test_a_history_still_counts_the_requests_that_a_fault_made_fail():
 )
 def test_the_end_of_a_load_is_no_outage(load: str, fact: str, fault: str):
     result = _run("duration=15s", "pangu={}", f"load=[{{name: x, kind: {load}}}]", fault)
-    recovery = recovery_of(_requests(result, "x", fact))
+    recovery = measure_recovery(_requests(result, "x", fact))
     assert recovery is not None
     assert recovery.has_recovered
 

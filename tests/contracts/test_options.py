@@ -196,7 +196,7 @@ def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
     (tmp_path / "program.py").write_text(PROGRAM, encoding="utf-8")
     loaded = load_text(BASE, tmp_path, overrides=settings)
     assert _ineffective(loaded) == [f"{key} has no effect {rule.reason}"]
-    resolved = InMemory(json.dumps(loaded.resolved_data()), tmp_path)
+    resolved = InMemory(json.dumps(loaded.dump_resolved_data()), tmp_path)
     assert _ineffective(load(resolved)) == _ineffective(loaded)
 
 
@@ -283,7 +283,7 @@ def test_the_batched_model_names_the_changed_keys_that_it_ignores():
     )  # fmt: skip
     keys = "pangu.report_every, pangu.client.hedge, cluster.sharing.online, nuwa.servers, pangu.rebalance.disks"
     assert list(map(str, describe_omissions(loaded.scenario))) == [f"the batched model leaves out these keys: {keys}"]
-    assert describe_omissions(load_text(loaded.resolved_yaml()).scenario) == describe_omissions(loaded.scenario)
+    assert describe_omissions(load_text(loaded.format_resolved_yaml()).scenario) == describe_omissions(loaded.scenario)
     assert describe_omissions(_loaded().scenario) == ()
 
 
@@ -357,7 +357,7 @@ def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys
         "quantities": [{**quantity, "class": "analytic", "given": {"kuafu.retry.attempts": "9"}}],
     }
     queue.write_text(f"{queue.read_text()}validation: {json.dumps(validation)}\n", encoding="utf-8")
-    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.validations", lambda _: [queue])
+    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.list_validation_files", lambda _: [queue])
     invoke(["validate", "-q"])
     assert "kuafu.retry.attempts has no effect" in capsys.readouterr().err
 

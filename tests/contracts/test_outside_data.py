@@ -13,9 +13,9 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
 from feitian_sim.faults.traces.formats import FORMATS
-from feitian_sim.kernel.settings.datasets import Dataset, datasets, where_to_get
+from feitian_sim.kernel.settings.datasets import Dataset, datasets, describe_data_source
 from feitian_sim.pangu.loads.online_config import MIXES
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from tests.support.paths import REPOSITORY
 from tests.tools.datasets import data_problems
 from tests.tools.digests import path_of, shipped
@@ -30,7 +30,7 @@ def no_data(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_there_is_no_default_data_folder():
-    assert data_dirs(()) == ()
+    assert list_data_dirs(()) == ()
 
 
 @pytest.mark.slow
@@ -45,7 +45,7 @@ def test_only_ci_names_its_data_folder():
 def test_the_manifest_has_every_file_that_examples_and_formats_name():
     files = [file for name in shipped() for file in find_shipped_scenario(name).outside_data]
     files += [known.file for known in (*FORMATS.values(), *MIXES.values())]
-    assert [file for file in files if not where_to_get(file)] == []
+    assert [file for file in files if not describe_data_source(file)] == []
 
 
 @pytest.mark.slow

@@ -12,8 +12,8 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import STATISTICS, AtLeast, Durations, Metric, Tables, measure, upper_bound
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.kernel.measures.metric import STATISTICS, AtLeast, Durations, Metric, Tables, get_upper_bound, measure
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.trigger import trigger_facts
 from feitian_sim.services.ecs.errors import THROTTLING
@@ -40,7 +40,7 @@ def measured(
 ) -> dict[str, float]:
     """The metrics of a service x, with a trigger from 20 s to 30 s."""
     trigger = {"load": "a", "is_closed": is_closed, "baseline_s": 0.0, "from_s": 20.0, "until_s": 30.0}
-    return measure(overload_metrics("x", "X", kind), tables_of({**facts, "workloads.trigger": trigger}, warmup_s))
+    return measure(create_overload_metrics("x", "X", kind), tables_of({**facts, "workloads.trigger": trigger}, warmup_s))
 
 
 def requests(start_s: Any, fails: Any = False, end_s: Any = None) -> dict[str, dict[str, Any]]:
@@ -209,9 +209,9 @@ def test_failing_fast_does_not_improve_a_percentile(name: str, is_dropped: bool)
     if is_dropped:
         facts["workloads.dropped"] = {"load": "a", "time_s": np.ones(41), "reason": "too many in flight"}
     (metric,) = {metric for metric in library_metrics() if metric.id == name}
-    found = metric.values(tables_of(facts))
+    found = metric.measure_values(tables_of(facts))
     assert (found[f"{name}.p50"], found[f"{name}.count"], found[f"{name}.open"]) == pytest.approx((51, 60, 41))
-    assert (upper_bound(found[f"{name}.p50"]), upper_bound(found[f"{name}.p99"])) == pytest.approx((51, np.inf))
+    assert (get_upper_bound(found[f"{name}.p50"]), get_upper_bound(found[f"{name}.p99"])) == pytest.approx((51, np.inf))
 
 
 def library_metrics() -> list[Metric]:

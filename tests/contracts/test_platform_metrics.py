@@ -13,7 +13,7 @@ from feitian_sim.kernel.measures.tables import FactTables
 from feitian_sim.replog import Vacancy
 from feitian_sim.replog.facts import LeaderAbsent
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.metric_rules import caused_by, sampling_violations, violations
 from tests.support.paths import TEST_DATA
@@ -57,7 +57,7 @@ def test_a_job_between_two_samples_counts_in_full(warmup: str) -> None:
     fine, coarse = (
         build(load(USAGE, [f"sample_every={period}", f"warmup={warmup}"])).run().metrics for period in ("1s", "45s")
     )
-    assert sampling_violations(library(), fine, coarse) == []
+    assert sampling_violations(build_metric_table(), fine, coarse) == []
     assert coarse["fuxi.cpu_used_ratio"] == pytest.approx(fine["fuxi.cpu_used_ratio"], rel=1e-9)
     assert warmup != "0s" or 80 / 2880 < coarse["fuxi.cpu_used_ratio"] < 1.5 * 80 / 2880
 
@@ -82,7 +82,7 @@ def test_a_job_between_two_samples_counts_in_full(warmup: str) -> None:
 def test_a_failover_counts_from_the_fault(fault: str, role: str, metric: str, fact: str) -> None:
     """The fault is at 10 s, so the failover takes until the second leader serves, less 10 s."""
     result = run(f"{CELL}faults: [{{at: 10s, {fault.replace('ROLE', role)}}}]")
-    _, served_s = result.tables.column(fact, "time_s")
+    _, served_s = result.tables.read_column(fact, "time_s")
     assert result.metrics[f"{metric}.count"] == 1
     assert result.metrics[f"{metric}.max"] == pytest.approx(served_s - 10)
 
@@ -97,13 +97,13 @@ def test_a_short_pause_of_the_leader_is_a_vacancy_and_no_failover() -> None:
 @pytest.mark.slow
 def test_a_partition_is_unavailable_from_the_fault_of_its_worker() -> None:
     """The fault is at 20 s: until the partition is loaded again."""
-    machine = run(CELL + SERVICE).tables.column("fuxi.partition_loaded", "machine")[-1]
+    machine = run(CELL + SERVICE).tables.read_column("fuxi.partition_loaded", "machine")[-1]
     cut_off = run(f"{CELL}{SERVICE}faults: [{{at: 20s, kind: link-loss, target: {{machine: {machine}}}}}]")
-    loaded_s = cut_off.tables.column("fuxi.partition_loaded", "time_s")[-1]
+    loaded_s = cut_off.tables.read_column("fuxi.partition_loaded", "time_s")[-1]
     assert cut_off.metrics["fuxi.partition_pause_s.max"] == pytest.approx(loaded_s - 20)
     target = f"{{role: fuxi.worker, machine: {machine}}}"
     paused = run(f"{CELL}{SERVICE}faults: [{{at: 20s, kind: process-pause, target: {target}}}]")
-    loaded_s = paused.tables.column("fuxi.partition_loaded", "time_s")[-1]
+    loaded_s = paused.tables.read_column("fuxi.partition_loaded", "time_s")[-1]
     assert paused.metrics["fuxi.partition_pause_s.max"] == pytest.approx(loaded_s - 20)
 
 
@@ -112,8 +112,8 @@ def test_the_time_until_the_first_election_is_no_vacancy() -> None:
     facts, vacancy = FactTables(sim.facts), Vacancy(sim, "log", LeaderAbsent)
     sim.run_until(5)
     vacancy.on_elected("first")
-    assert not facts.columns(LeaderAbsent.kind)
-    assert not list(sim.unfinished.facts())
+    assert not facts.view_columns(LeaderAbsent.kind)
+    assert not list(sim.unfinished.list_facts())
 
 
 def test_the_work_of_an_unfinished_job_is_a_lower_bound() -> None:
@@ -133,7 +133,7 @@ def test_what_a_new_job_master_takes_over_is_no_negative_rerun() -> None:
 def test_only_elections_after_the_first_of_each_log_count() -> None:
     elected = {"time_s": np.array([0.0, 3.0, 9.0]), "group": np.array(["nuwa", "dayu", "nuwa"])}
     tables = Tables(lambda kind: elected if kind == "replog.leader_elected" else {}, duration_s=10.0)
-    assert measure([library().split("nuwa.elections_count")[0]], tables) == {"nuwa.elections_count": 1}
+    assert measure([build_metric_table().split("nuwa.elections_count")[0]], tables) == {"nuwa.elections_count": 1}
 
 
 @pytest.mark.parametrize(
@@ -152,12 +152,12 @@ def test_each_rule_finds_a_wrong_value(name: str, value: float, with_faults_too:
     healthy = load_text(CELL).scenario
     faulty = load_text(f"{CELL}faults: [{{kind: machine-crash, at: 1s, target: {{machine: r0/m0}}}}]").scenario
     values = {name: value, "hardware.disk_use_ratio.count": 8.0}
-    assert [violation.name for violation in violations(library(), values, caused_by(healthy))] == [name]
-    assert bool(violations(library(), values, caused_by(faulty))) is with_faults_too
+    assert [violation.name for violation in violations(build_metric_table(), values, caused_by(healthy))] == [name]
+    assert bool(violations(build_metric_table(), values, caused_by(faulty))) is with_faults_too
 
 
 def test_only_sampled_metrics_may_depend_on_the_sampling_period() -> None:
     first = {"hardware.energy_kwh": 1.0, "fuxi.cpu_used_ratio": 0.5, "kuafu.connections_max_count": 3.0}
     second = {"hardware.energy_kwh": 1.009, "fuxi.cpu_used_ratio": 0.51, "fuxi.decision_s": 1.0}
-    found = sampling_violations(library(), first, second)
+    found = sampling_violations(build_metric_table(), first, second)
     assert [violation.name for violation in found] == ["fuxi.cpu_used_ratio", "fuxi.decision_s"]

@@ -8,8 +8,8 @@ import pytest
 
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.placement.spread import under_rule
-from feitian_sim.pangu.rebalance import REBALANCERS, rebalancer_from
+from feitian_sim.pangu.placement.spread import constrain_policy
+from feitian_sim.pangu.rebalance import REBALANCERS, create_rebalancer
 from feitian_sim.paxos.quorums import Majority, Quorums
 from feitian_sim.scenario import Loaded, ScenarioProblems, build, load_text
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -89,7 +89,7 @@ def test_an_empty_subclass_has_the_warnings_and_the_digest_of_its_parent(tmp_pat
 @pytest.mark.parametrize("kind", ["random", "copyset", "crush"])
 @pytest.mark.parametrize("rebalancer", REBALANCERS)
 def test_wrappers_have_the_groups_of_their_policy(kind, rebalancer):
-    wrapped = rebalancer_from(rebalancer).placement(under_rule(POLICIES[kind](), SpreadRule(rack=1)))
+    wrapped = create_rebalancer(rebalancer).placement(constrain_policy(POLICIES[kind](), SpreadRule(rack=1)))
     assert wrapped.has_fixed_groups is (kind != "random")
 
 

@@ -53,7 +53,7 @@ class Transfer:
 
 def throttle(datacenter: DataCenter, link: str, bytes_per_s: float) -> None:
     network = datacenter.network
-    nominal = network.links.nominal_bytes_per_s(network.links_of(link)[0])
+    nominal = network.links.get_nominal_bytes_per_s(network.get_link_pair(link)[0])
     network.set_link(link, capacity_factor=min(1.0, bytes_per_s / nominal))
 
 
@@ -161,7 +161,7 @@ def transfer_object(*, is_upload: bool) -> Transfer:
     harness.order(1, CLIENT, "drain")
     client = harness.objects(CLIENT)
     harness.do(client.create_bucket("bucket"))
-    put = client.put("bucket", "key", client.new_content(20 * MIB))
+    put = client.put("bucket", "key", client.create_content(20 * MIB))
     if is_upload:
         return start(harness, [put], 20 * MIB, hops=4)
     harness.do(put)
@@ -182,7 +182,7 @@ def back_up_database() -> Transfer:
     oss = OssHarness(pangu={"masters": 1, "per_rack": 5}, client={"request_deadline": "2s"})
 
     def make_client(instance: Any) -> ObjectClient:
-        return ObjectClient(instance.endpoint(3307), Servers(oss), oss.oss.client, name=instance.id)
+        return ObjectClient(instance.open_endpoint(3307), Servers(oss), oss.oss.client, name=instance.id)
 
     oss.order(1, "r0/m0", "drain")
     harness = RdsHarness(
@@ -208,7 +208,7 @@ def count_copied_bytes(pages: int) -> int:
 def catch_up_with_log(*, by_snapshot: bool) -> Transfer:
     harness = LogHarness(3, disk="ssd-1tb", config=ReplogConfig(snapshot_every=8 if by_snapshot else 1000))
     state = harness.states[0]
-    state.image = lambda: (tuple(state.commands), MIB * len(state.commands))
+    state.take_snapshot = lambda: (tuple(state.commands), MIB * len(state.commands))
     follower = harness.datacenter.machine("r2/m0")
     token = harness.datacenter.network.partition([[follower]])
     for command in range(10):
@@ -350,7 +350,7 @@ def test_a_transfer_advances_at_a_fair_part_of_the_rate_and_sends_its_bytes_once
     network = transfer.datacenter.network
     sim = network.sim
     start_ns = sim.now
-    before_bytes = network.traffic()["nic"]
+    before_bytes = network.sum_traffic_bytes()["nic"]
     ideal_ns = int(transfer.size_bytes / transfer.bytes_per_s * SECOND)
     while not transfer.is_done():
         assert sim.now - start_ns < ideal_ns / MIN_SHARE, "too slow"
@@ -359,7 +359,7 @@ def test_a_transfer_advances_at_a_fair_part_of_the_rate_and_sends_its_bytes_once
     # Copies may still be in transit.
     sim.run_until(sim.now + ideal_ns)
     # Each byte is counted at two NICs.
-    sent_bytes = (network.traffic()["nic"] - before_bytes) / 2
+    sent_bytes = (network.sum_traffic_bytes()["nic"] - before_bytes) / 2
     assert sent_bytes / (transfer.hops * transfer.size_bytes) < MAX_TRAFFIC
 
 
@@ -382,7 +382,7 @@ def test_a_transfer_that_is_reset_after_its_deadline_is_retried_at_the_full_rate
     harness.order(1, CLIENT, "drain")
     client = harness.objects(CLIENT)
     harness.do(client.create_bucket("bucket"))
-    steps = client.put("bucket", "key", client.new_content(4000 * KIB))
+    steps = client.put("bucket", "key", client.create_content(4000 * KIB))
     if not is_upload:
         harness.do(steps)
         steps = client.get("bucket", "key")

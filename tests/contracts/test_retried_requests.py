@@ -109,8 +109,10 @@ def read_nuwa(server: Any) -> object:
 def read_pangu(server: Any) -> object:
     state = server.term.core.context.state
     tree = state.namespace
-    files = [(folder, sorted((path, tree.writer(path)) for path, _ in held)) for folder, held in tree.list_directories()]
-    return sorted(files), state.roster.mode(9) == "in-service"
+    files = [
+        (folder, sorted((path, tree.get_writer(path)) for path, _ in held)) for folder, held in tree.list_directories()
+    ]
+    return sorted(files), state.roster.get_mode(9) == "in-service"
 
 
 def read_fuxi(server: Any) -> object:
@@ -224,7 +226,7 @@ SCRIPTS = {
     ),
     "ecs.master": Script(
         BASE + ECS,
-        lambda server: [dict(server.term.controller.log.all(kind)) for kind in ecs_records.KINDS],
+        lambda server: [dict(server.term.controller.log.get_all(kind)) for kind in ecs_records.KINDS],
         [
             Step(ecs.ChangeInstance("ann", "i-vm", "delete"), is_rejected=True),
             Step(ecs.MigrateInstance("ann", "i-vm"), is_rejected=True),
@@ -252,7 +254,7 @@ SCRIPTS = {
     ),
     "odps.master": Script(
         BASE + ODPS,
-        lambda server: [dict(server.term.warehouse.log.all(kind)) for kind in odps_records.KINDS],
+        lambda server: [dict(server.term.warehouse.log.get_all(kind)) for kind in odps_records.KINDS],
         [
             make_statement("DROP TABLE t", is_rejected=True),
             make_statement("DROP TABLE IF EXISTS t"),
@@ -346,9 +348,13 @@ class Cell:
         machine = platform.datacenter.client_machines[0]
         owner = self.sim.owner("clients")
         module = self.script.module
-        sender = platform.identities.module(module, machine.name) if module else platform.identities.user("ann")
-        self._user = platform.kuafu.endpoint(owner, machine, 60_000, sender)
-        self._operator = platform.kuafu.endpoint(owner, machine, 60_001, platform.identities.operator())
+        sender = (
+            platform.identities.issue_for_module(module, machine.name)
+            if module
+            else platform.identities.issue_for_user("ann")
+        )
+        self._user = platform.kuafu.open_endpoint(owner, machine, 60_000, sender)
+        self._operator = platform.kuafu.open_endpoint(owner, machine, 60_001, platform.identities.issue_for_operator())
         # The process that got the first attempt of each step.
         self._incarnations: dict[int, int] = {}
         self.run(20)

@@ -13,8 +13,8 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
 from feitian_sim.kernel import MissingDataError
-from feitian_sim.scenario import Loaded, load, scenario_schema
-from feitian_sim.scenario.inputs import data_file_names
+from feitian_sim.scenario import Loaded, build_scenario_schema, load
+from feitian_sim.scenario.inputs import list_data_file_names
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.source.in_memory import InMemory
 from tests.support.outside_data import skip_without
@@ -59,11 +59,11 @@ def test_a_shipped_file_lints_clean_resolves_and_can_be_copied(path: Path, tmp_p
 
 def _assert_resolving_is_idempotent(source: Loaded, text: str) -> None:
     """The resolved scenario gives the same model, data, hash and warnings."""
-    resolved = json.dumps(source.resolved_data())
+    resolved = json.dumps(source.dump_resolved_data())
     # Writing and parsing YAML is slow, so most files take JSON. The recorded digests of all come from the YAML.
     again = from_resolved(source) if _NAMES.get(source.path) in FAST else load(InMemory(resolved, source.base_dir))
     assert again.scenario == source.scenario
-    assert json.dumps(again.resolved_data()) == resolved
+    assert json.dumps(again.dump_resolved_data()) == resolved
     assert again.config_hash == source.config_hash
     messages = sorted(warning.message for warning in again.warnings)
     if re.search(r"(?m)^extends: (ceph|ceph-16|hdfs|minio)$", text):
@@ -80,10 +80,10 @@ def _assert_a_copy_is_complete(source: Loaded, name: str, folder: Path) -> None:
     assert (folder / text.partition("\n")[0].partition("$schema=")[2]).is_file()
     assert "scenarios/" not in text
     copied = source
-    if source.inputs or data_file_names(source.scenario) or re.search(r"(?m)^extends: .*\.yaml", text):
+    if source.inputs or list_data_file_names(source.scenario) or re.search(r"(?m)^extends: .*\.yaml", text):
         copied = load(copy)
         assert sorted(copied.inputs.values()) == sorted(source.inputs.values())
-    missing = {file for file in data_file_names(copied.scenario) if not (folder / file).is_file()}
+    missing = {file for file in list_data_file_names(copied.scenario) if not (folder / file).is_file()}
     assert missing == set(find_shipped_scenario(name).outside_data)
 
 
@@ -121,7 +121,7 @@ def _check_or_skip(name: str, output: Path, *, resamples: bool) -> Checked:
 
 @pytest.mark.slow
 def test_the_committed_schema_is_up_to_date():
-    current = json.loads(json.dumps(scenario_schema()))
+    current = json.loads(json.dumps(build_scenario_schema()))
     assert read_schema() == current, "run `make generate`"
 
 

@@ -20,7 +20,7 @@ from feitian_sim.experiments.settings import (
 from feitian_sim.kernel.settings.marks import Acts, Basis
 from feitian_sim.scenario import load
 from feitian_sim.scenario.source.extends import PRESETS, read_extended
-from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.overrides import parse_key_path
 from tests.support.declared_keys import list_declared_keys
 from tests.tools.bottlenecks.families import FAMILIES
 from tests.tools.bottlenecks.settings import find_values
@@ -53,7 +53,7 @@ def test_markers_agree_with_descriptions() -> None:
 @pytest.mark.parametrize("name", PRESETS)
 def test_a_preset_lists_the_values_that_it_has_fitted(name: str) -> None:
     bases = read_preset_bases(name)
-    assert all(key_path(key) in read_extended(PRESETS[name])[0].values for key in bases)
+    assert all(parse_key_path(key) in read_extended(PRESETS[name])[0].values for key in bases)
     assert (Basis.FITTED in bases.values()) == bool(re.search(r"#.*([Ff]itted|[Cc]alibrated)", PRESETS[name].read_text()))
 
 

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.reference.glossary import meanings
+from feitian_sim.scenario.reference.glossary import list_meanings
 from tests.support.paths import REPOSITORY
 
 BASE = "name: a\nduration: 9s\ncluster: {racks: 4, machines_per_rack: 1}\npangu: {dataset: {bytes: 1GB}}\n"
@@ -49,7 +49,7 @@ def test_nothing_moves_off_a_server_that_every_chunk_needs(tmp_path: Path, capsy
     ],
 )
 def test_nested_keys_and_presets_are_explained(key: str, text: str):
-    assert text in "".join(map(str, meanings(key)))
+    assert text in "".join(map(str, list_meanings(key)))
 
 
 def test_presets_are_listed(capsys: pytest.CaptureFixture[str]):

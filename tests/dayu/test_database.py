@@ -48,7 +48,7 @@ def test_a_rollout_that_is_done_leaves_its_versions():
     steps = [command for place in range(3) for command in (*_ran(place), PassGate(1, place, requested=False))]
     database = _database(START, *steps)
     assert database.rollout is None
-    assert (database.version("nuwa"), database.version("pangu"), database.machines_affected) == ("1.1", "1.1", 3)
+    assert (database.get_version("nuwa"), database.get_version("pangu"), database.machines_affected) == ("1.1", "1.1", 3)
     assert not database.waiting
 
 
@@ -129,7 +129,7 @@ def test_a_database_restored_from_its_image_continues_alike(before: list[Command
     first, second = Database(ROLES, "1.0"), Database(ROLES, "1.0")
     for index, command in enumerate([START, *before]):
         first.apply(index, command)
-    image, _ = first.image()
+    image, _ = first.take_snapshot()
     expected = [first.apply(100 + index, command) for index, command in enumerate(after)]
     # The image is as it was, whatever has happened to the first since.
     second.restore(image)

@@ -33,17 +33,17 @@ def test_d1_the_database_says_where_each_role_runs_and_never_reads_back_into_the
     cell, sim = run.platform.cell(DayuCell), run.platform.sim
     masters = [master.process.address for master in cell.masters]
     roster = DatabaseRoster(cell.nodes[0].process.endpoint, masters)
-    assert not roster.idle("pangu.chunkserver"), "it has not heard yet"
+    assert not roster.list_idle_machines("pangu.chunkserver"), "it has not heard yet"
     sim.run_until(sim.now + SECOND)
-    assert roster.idle("pangu.chunkserver") == ["r4/m2"]
+    assert roster.list_idle_machines("pangu.chunkserver") == ["r4/m2"]
     # A master that is behind answers when it knows as much as the reader.
     behind = cell.masters[1].database
     seen, behind.revision = behind.revision, 0
     slow = DatabaseRoster(cell.nodes[0].process.endpoint, masters[1:2])
     slow._revision = seen
-    slow.idle("pangu.chunkserver")
+    slow.list_idle_machines("pangu.chunkserver")
     sim.run_until(sim.now + SECOND)
-    assert not slow.idle("pangu.chunkserver")
+    assert not slow.list_idle_machines("pangu.chunkserver")
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ from feitian_sim.dayu.facts import (
     RolloutStarted,
     StrategyConfigured,
 )
-from feitian_sim.dayu.invariants import invariants as dayu_invariants
+from feitian_sim.dayu.invariants import create_invariants as dayu_invariants
 from feitian_sim.hardware.facts import MachineSwitchedOff, MachineSwitchedOn, ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 
@@ -51,8 +51,8 @@ def _emit(*facts: Any) -> dict[str, int]:
     invariants = dayu_invariants(InvariantContext(CheckConfig()))
     for place, fact in enumerate((*START, *facts)):
         for invariant in invariants:
-            if fact.kind in invariant.subscriptions():
-                invariant.subscriptions()[fact.kind](place * SECOND, fact)
+            if fact.kind in invariant.build_subscriptions():
+                invariant.build_subscriptions()[fact.kind](place * SECOND, fact)
     return {invariant.id: invariant.evaluated for invariant in invariants}
 
 

@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.dayu.wiring import DayuCell
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.rollouts import dayu_roles, plan_rollouts
+from feitian_sim.scenario.rollouts import list_dayu_roles, plan_rollouts
 
 TEXT = """\
 name: t
@@ -106,4 +106,4 @@ def test_a_stop_makes_room_for_the_next_order():
 def test_the_plan_has_the_roles_of_the_built_platform():
     """Also which of them elect a leader, and which need a majority."""
     loaded = load_text(text() + "fuxi: {}\nots: {}\noss: {}\nshennong: {}\n")
-    assert dayu_roles(loaded.scenario) == build(loaded).context.cell(DayuCell).roles
+    assert list_dayu_roles(loaded.scenario) == build(loaded).context.cell(DayuCell).roles

@@ -12,13 +12,13 @@ from feitian_sim.dayu.plan import (
     Batch,
     PlanRejected,
     Role,
-    deployment_plan,
-    in_order,
-    max_concurrent,
-    rack_of,
-    rollout_plan,
+    compute_max_concurrent,
+    parse_rack,
+    plan_deployment,
+    plan_rollout,
+    sort_by_dependencies,
 )
-from feitian_sim.kernel.versions import version_numbers
+from feitian_sim.kernel.versions import parse_version
 
 MACHINES = tuple(f"r{rack}/m{place}" for rack in range(4) for place in range(5))
 CHUNK_SERVERS = Role("pangu.chunkserver", MACHINES, is_group=False)
@@ -35,7 +35,7 @@ def _package(module: str, version: str = "1.1", **more: object) -> PackageConfig
 def _plan(*packages: PackageConfig, roles: tuple[Role, ...] = ROLES, **strategy: object) -> tuple[Batch, ...]:
     """The batches in which processes are restarted."""
     versions = {package.module: package.version for package in packages}
-    batches = rollout_plan(versions, INSTALLED, roles, packages, StrategyConfig.model_validate(strategy))
+    batches = plan_rollout(versions, INSTALLED, roles, packages, StrategyConfig.model_validate(strategy))
     return tuple(batch for batch in batches if not batch.role.endswith(PACKAGE))
 
 
@@ -72,7 +72,7 @@ def test_a_need_that_nobody_meets_is_rejected_with_the_remedy():
 
 
 def test_versions_are_compared_by_their_numbers():
-    assert version_numbers("1.10") > version_numbers("1.9")
+    assert parse_version("1.10") > parse_version("1.9")
     assert _plan(_package("nuwa", "1.10"), _package("pangu", needs={"nuwa": "1.9"}))
 
 
@@ -84,7 +84,7 @@ def test_whatever_the_needs_all_modules_come_after_theirs(modules: list[str], pa
         module: {"abcdef"[low]: "1" for low, high in pairs if low < high == "abcdef".index(module)} for module in modules
     }
     known = {(module, "1"): _package(module, "1", needs=needs[module]) for module in modules}
-    ordered = in_order(modules, known, dict.fromkeys(modules, "1"))
+    ordered = sort_by_dependencies(modules, known, dict.fromkeys(modules, "1"))
     assert sorted(ordered) == sorted(modules)
     assert all(ordered.index(other) < ordered.index(module) for module in modules for other in needs[module])
 
@@ -128,13 +128,13 @@ def test_batches_are_within_one_rack_and_below_the_share_and_leave_nobody_out(co
     assert [machine for batch in batches for machine in batch.machines] == list(role.machines)
     for batch in batches:
         assert batch.is_canary or len(batch.machines) <= max(1, share * count + 1e-9)
-        assert batch.is_canary or len({rack_of(machine) for machine in batch.machines}) == 1
+        assert batch.is_canary or len({parse_rack(machine) for machine in batch.machines}) == 1
 
 
 def test_the_share_is_rounded_down_as_in_a_rolling_update():
     """Kubernetes rounds maxUnavailable down: of 10 replicas 25 % are 2, so that 8 stay available."""
     role = Role("pangu.chunkserver", tuple(f"r0/m{place}" for place in range(10)), is_group=False)
-    assert max_concurrent(role, StrategyConfig(batch=0.25)) == 2
+    assert compute_max_concurrent(role, StrategyConfig(batch=0.25)) == 2
     batches = _plan(_package("pangu"), roles=(role,), batch=0.25, canary=0)
     assert [len(batch.machines) for batch in batches] == [2] * 5
 
@@ -154,7 +154,7 @@ def test_a_canary_lets_only_its_share_of_the_errors_through(canaries: int, share
 def test_what_is_not_in_the_database_is_rejected():
     assert "there is no module ots" in _rejection_reason(_package("ots"))[1]
     with pytest.raises(PlanRejected, match=r"no release 1\.2 of nuwa is in the database; there is 1\.1"):
-        rollout_plan({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], StrategyConfig())
+        plan_rollout({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], StrategyConfig())
 
 
 def test_a_release_without_a_rollback_needs_an_operator():
@@ -164,7 +164,7 @@ def test_a_release_without_a_rollback_needs_an_operator():
 
 
 def test_a_bare_platform_gets_each_role_at_once():
-    batches = deployment_plan(INSTALLED, ROLES)
+    batches = plan_deployment(INSTALLED, ROLES)
     assert [batch.role for batch in batches] == [
         "nuwa.package", "nuwa.server", "pangu.package", "pangu.master", "pangu.chunkserver",
     ]  # fmt: skip

@@ -9,7 +9,7 @@ from random import Random
 import pytest
 
 from feitian_sim.dayu.config import PackageConfig, StrategyConfig
-from feitian_sim.dayu.plan import PlanRejected, Role, role_batches, rollout_plan
+from feitian_sim.dayu.plan import PlanRejected, Role, plan_role_batches, plan_rollout
 
 pytestmark = pytest.mark.slow
 
@@ -54,7 +54,7 @@ def test_modules_change_in_a_safe_order_and_are_rejected_only_if_there_is_none()
             continue
         safe = [order for order in permutations(wanted) if is_safe(order, packages, installed, wanted)]
         try:
-            batches = rollout_plan(wanted, installed, roles, packages, strategy)
+            batches = plan_rollout(wanted, installed, roles, packages, strategy)
         except PlanRejected:
             assert not safe, seed
         else:
@@ -73,7 +73,7 @@ def test_batches_cover_each_machine_once_within_the_limits_and_none_is_unnecessa
         busy = set(draw.sample(machines, draw.randint(0, count)))
         percent = draw.randint(1, 100)
         strategy = StrategyConfig(batch=percent / 100, canary=draw.randint(0, 3))
-        batches = list(role_batches(Role("pangu.chunkserver", machines, is_group=False), "1.1", strategy, busy))
+        batches = list(plan_role_batches(Role("pangu.chunkserver", machines, is_group=False), "1.1", strategy, busy))
 
         assert sorted(machine for batch in batches for machine in batch.machines) == sorted(machines), seed
         if strategy.canary:

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from feitian_sim.dayu.disruption_budget import DisruptionBudget
-from feitian_sim.dayu.plan import rack_of
+from feitian_sim.dayu.plan import parse_rack
 
 
 def test_a_machine_that_returns_waits_for_the_batch():
@@ -37,7 +37,7 @@ def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]],
         down.append(machine)
         had.append(machine)
         assert len(down) <= maximum
-        assert len({rack_of(machine) for machine in down}) == 1
+        assert len({parse_rack(machine) for machine in down}) == 1
 
     machines = [f"r{rack}/m{place}" for rack, place in places]
     for machine in machines:

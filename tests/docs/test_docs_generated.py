@@ -16,7 +16,7 @@ import feitian_sim
 from docs._generate.docstrings import render_object
 from docs._generate.markup import escaped
 from feitian_sim import testing
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 from tests.support.doc_examples import blocks, commands, parse
 from tests.support.paths import REPOSITORY
 
@@ -60,7 +60,7 @@ def test_no_description_cites_a_requirement_id() -> None:
 def test_every_key_of_the_json_schema_has_an_entry() -> None:
     text = "\n".join(page.read_text(encoding="utf-8") for page in REFERENCE.rglob("*.md"))
     entries = set(re.findall(r"^- \*\*`(\w+)`", text, re.MULTILINE))
-    names = {name for name, _ in described(scenario_schema())}
+    names = {name for name, _ in described(build_scenario_schema())}
     assert len(names) > 500
     assert sorted(names - entries) == []
 

@@ -13,9 +13,9 @@ from feitian_sim.kernel.measures.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
 from feitian_sim.pangu.recovery.repair_limits import LIMITS
 from feitian_sim.pangu.subsystem import PANGU
-from feitian_sim.runtime.subsystem import resource_types
+from feitian_sim.runtime.subsystem import list_resource_types
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -176,15 +176,15 @@ def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> Non
 
 
 def test_every_key_exists() -> None:
-    for key in (*(limit.key for limit in LIMITS if limit.key), *(kind.key for kind in resource_types(SUBSYSTEMS))):
+    for key in (*(limit.key for limit in LIMITS if limit.key), *(kind.key for kind in list_resource_types(SUBSYSTEMS))):
         assert explain(key).description, key
 
 
 def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     pool = ResourceType("indexer", "indexer threads", "pangu.admission.threads")
-    assert library((replace(PANGU, resources=(pool,)),)).find("hardware.busiest_indexer_ratio")
-    assert library().find("hardware.busiest_rds_member_ratio")
-    assert not library((PANGU,)).find("hardware.busiest_rds_member_ratio")
+    assert build_metric_table((replace(PANGU, resources=(pool,)),)).find("hardware.busiest_indexer_ratio")
+    assert build_metric_table().find("hardware.busiest_rds_member_ratio")
+    assert not build_metric_table((PANGU,)).find("hardware.busiest_rds_member_ratio")
 
 
 @pytest.mark.slow

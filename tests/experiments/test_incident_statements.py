@@ -6,16 +6,16 @@ import pytest
 from feitian_sim.cli.output import print_table
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
-from feitian_sim.experiments.compare.paired import interval_of
-from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.experiments.compare.paired import compute_variant_interval
+from feitian_sim.experiments.results.statistics import estimate_over_runs
 from feitian_sim.report.data.latencies import trace_percentiles
 from feitian_sim.report.sections import estimates
 from feitian_sim.report.sections.workloads import describe_workloads, format_total
 from feitian_sim.runtime.segment_stats import WindowStats
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import measure_whole_run, requests_at
 from tests.support.paths import REPOSITORY
@@ -37,7 +37,7 @@ def test_a_percentile_is_a_bound_with_few_requests_and_missing_where_none_succee
         ace_page=_facts(start_s=start_s, time_s=np.append(start_s[:-1] + 0.1, 25), load=["web"] * 201, error=[""] * 201),
         run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], what=["page"], count=[1]),
     )
-    requests = requests_of(run, "web", ["ace.page"], SUBSYSTEMS)
+    requests = collect_load_requests(run, "web", ["ace.page"], SUBSYSTEMS)
     curve = trace_percentiles(requests, np.array([0.0, 10, 20, 30, 40, 100]), ())[99]
     assert curve.y[:-1] == pytest.approx([0.1, 13, np.nan, np.nan, run.duration_s - 45], nan_ok=True)
     assert curve.is_bound[:-1].tolist() == [False, True, False, False, True]
@@ -86,7 +86,7 @@ def test_requests_that_a_crash_loses_are_errors_and_the_oracle_reads_the_text(mo
 def test_an_object_that_is_rejected_is_an_error():
     errors = ["NoSuchKey", "EntityTooLarge"]
     run = tables(oss_operation=_facts(load=["web"] * 2, op=["put"] * 2, start_s=[0, 1], time_s=[1, 2], error=errors))
-    assert measure_whole_run(requests_of(run, "web", ["oss.operation"], SUBSYSTEMS)).errors == 1
+    assert measure_whole_run(collect_load_requests(run, "web", ["oss.operation"], SUBSYSTEMS)).errors == 1
 
 
 def test_a_request_that_has_just_started_does_not_lower_the_error_rate():
@@ -108,7 +108,7 @@ def test_no_table_cuts_a_value(capsys):
 
 
 def test_a_mean_over_runs_is_not_called_a_maximum():
-    assert library().label("pangu.failover_s.max", runs=5) == "Pangu master failover, mean of maxima"
+    assert build_metric_table().label("pangu.failover_s.max", runs=5) == "Pangu master failover, mean of maxima"
 
 
 @pytest.mark.slow
@@ -121,8 +121,8 @@ def test_a_mean_over_runs_is_not_called_a_maximum():
     ],
 )
 def test_an_interval_stays_in_the_range_of_its_metric(name, values, expected):
-    (estimate,) = over_runs([{name: value} for value in values], {})
-    assert estimate.interval == interval_of(name, values) == pytest.approx(expected, rel=1e-3)
+    (estimate,) = estimate_over_runs([{name: value} for value in values], {})
+    assert estimate.interval == compute_variant_interval(name, values) == pytest.approx(expected, rel=1e-3)
 
 
 @pytest.mark.parametrize(("overdue", "cell"), [(0, None), (2, "2")])

@@ -116,7 +116,7 @@ def test_a_short_pause_of_any_leader_is_under_its_system(system: str, role: str)
 
 @cache
 def find_database_host(kind: str) -> str:
-    return str(run(DATABASE, 19).tables.column(kind, "host")[0])
+    return str(run(DATABASE, 19).tables.read_column(kind, "host")[0])
 
 
 @pytest.mark.slow

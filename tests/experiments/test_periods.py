@@ -230,10 +230,10 @@ def test_no_repair_waits_for_lost_chunks(model):
     disks = "[r0/m1/d1, r1/m1/d1, r2/m1/d1, r3/m0/d1, r3/m1/d1]"
     faults = f"faults=[{{kind: disk-fail, at: 1m, target: {{disk: {disks}, mode: all}}}}]"
     result = run(STORAGE, model, faults, "pangu.replicas=2", "duration=90s")
-    assert result.tables.last("pangu.survival", "lost")
+    assert result.tables.find_last("pangu.survival", "lost")
     assert isinstance(result.metrics["pangu.time_at_risk_s"], AtLeast)
     assert find(result, "pangu", "chunks degraded") == [(60, inf)]
-    assert find(result, "pangu", "repair")[-1][1] == result.tables.last("pangu.repair", "time_s")
+    assert find(result, "pangu", "repair")[-1][1] == result.tables.find_last("pangu.repair", "time_s")
 
 
 @MODELS

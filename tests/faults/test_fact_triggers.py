@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.check.failure_scenario import scenario_text
+from feitian_sim.experiments.check.failure_scenario import format_scenario
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.swarm.trigger_sampler import (
@@ -40,11 +40,11 @@ class Stepper:
     def __init__(self, daemon: Daemon, owner: Owner) -> None:
         self._owner, self._sim = owner, daemon.machine.sim
         if daemon.role == "other":
-            owner.timer(SECOND, self._step)
+            owner.start_timer(SECOND, self._step)
 
     def _step(self) -> None:
         self._sim.emit(Stepped("tcp://r1/m2:80"))
-        self._owner.timer(SECOND, self._step)
+        self._owner.start_timer(SECOND, self._step)
 
 
 def _deaths(when: dict[str, Any], **keys: Any) -> list[tuple[float, str]]:
@@ -248,9 +248,9 @@ def test_step_failures_hit_only_calls_of_the_focus_and_end_with_the_first_phase(
 
 @pytest.mark.slow
 def test_a_trial_with_triggers_replays_from_its_file(generator: TrialGenerator):
-    trial = max(map(generator.trial, range(10)), key=lambda trial: sum("when" in line for line in trial.faults))
+    trial = max(map(generator.draw_trial, range(10)), key=lambda trial: sum("when" in line for line in trial.faults))
     trial = replace(trial, faults=tuple(line for line in trial.faults if "when" in line))
-    platform = Platform(load_text(scenario_text(generator.document(trial, "again", "?"))), 0)
+    platform = Platform(load_text(format_scenario(generator.dump_scenario(trial, "again", "?"))), 0)
     result = platform.run()
     assert result.tables.count("faults.started")
     assert result.digest == evaluate_trial(generator, trial).digest

@@ -49,6 +49,6 @@ def test_a_fault_of_one_class_fires_and_ends_in_a_scenario() -> None:
         seen.append([machine.slow_factor for machine in platform.datacenter.machines[:4]])
     assert seen == [[1.0, 1.0, 4.0, 4.0], [1.0] * 4]
     for kind, time_s in (("faults.started", 1.0), ("faults.ended", 6.0)):
-        columns = tables.columns(kind)
+        columns = tables.view_columns(kind)
         found = [columns[name].tolist() for name in ("time_s", "fault", "kind", "target")]
         assert found == [[time_s], ["f0-rack-overheat"], ["rack-overheat"], ["r1"]]

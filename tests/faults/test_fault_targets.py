@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 from pydantic import TypeAdapter
 
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import candidates, check_target, select
+from feitian_sim.faults.targets import check_target, list_candidates, select
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation
 
@@ -27,7 +27,7 @@ def problems(**fields: Any) -> list[str]:
 
 
 def matches(unit: Any, **conditions: Any) -> tuple[str, ...]:
-    return candidates(Target.model_validate(conditions), unit, places(CLUSTER, ROLES))
+    return list_candidates(Target.model_validate(conditions), unit, build_places(CLUSTER, ROLES))
 
 
 def test_conditions_hold_together() -> None:
@@ -56,8 +56,8 @@ def test_clients_have_no_power_domain_and_no_role() -> None:
 def test_the_leader_is_who_leads_now() -> None:
     roles = {"pangu.master": ["r1/m0", "r2/m0"]}
     target = Target.model_validate({"leader": "pangu.master"})
-    assert candidates(target, "machine", places(CLUSTER, roles)) == ("r1/m0",)
-    assert candidates(target, "machine", places(CLUSTER, roles), leader="r2/m0") == ("r2/m0",)
+    assert list_candidates(target, "machine", build_places(CLUSTER, roles)) == ("r1/m0",)
+    assert list_candidates(target, "machine", build_places(CLUSTER, roles), leader="r2/m0") == ("r2/m0",)
 
 
 @pytest.mark.parametrize(

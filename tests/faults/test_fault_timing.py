@@ -9,7 +9,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.faults.timing import draw_duration_ns, find_injection_time_ns, time_in_service_ns
+from feitian_sim.faults.timing import draw_duration_ns, draw_time_in_service_ns, find_injection_time_ns
 from feitian_sim.kernel import DAY, SECOND, YEAR, Simulation
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
@@ -43,7 +43,7 @@ def test_jitter_delays_by_less_than_itself(sim: Simulation) -> None:
 
 def test_a_rate_is_the_mean_rate_within_its_confidence_interval(sim: Simulation) -> None:
     found, count = fault(rate="4%/year"), 4000
-    mean = sum(time_in_service_ns(found, "r0/m0", streams(sim)) for _ in range(count)) / count
+    mean = sum(draw_time_in_service_ns(found, "r0/m0", streams(sim)) for _ in range(count)) / count
     # The mean of exponential times has a standard error of mean / sqrt(n); 3.3 of them hold in 99.9 % of cases.
     assert abs(mean - 25 * YEAR) < 3.3 * 25 * YEAR / sqrt(count)
 
@@ -51,7 +51,7 @@ def test_a_rate_is_the_mean_rate_within_its_confidence_interval(sim: Simulation)
 @pytest.mark.slow
 def test_a_distribution_has_its_own_mean(sim: Simulation) -> None:
     found, count = fault(distribution={"kind": "weibull", "shape": 0.7, "scale": "100d"}), 4000
-    times = [time_in_service_ns(found, "r0/m0", streams(sim)) for _ in range(count)]
+    times = [draw_time_in_service_ns(found, "r0/m0", streams(sim)) for _ in range(count)]
     mean = sum(times) / count
     deviation = sqrt(sum((time - mean) ** 2 for time in times) / count)
     assert found.distribution is not None
@@ -68,14 +68,14 @@ def test_another_target_s_draws_move_nothing() -> None:
     found = fault(rate="4%/year")
     alone, crowded = Simulation(seed=7), Simulation(seed=7)
     for number in range(50):
-        time_in_service_ns(found, f"r1/m{number}", streams(crowded))
+        draw_time_in_service_ns(found, f"r1/m{number}", streams(crowded))
     crowded.stream("pangu.placement").uniforms(1000)
-    expected = [time_in_service_ns(found, "r0/m0", streams(alone)) for _ in range(5)]
-    assert [time_in_service_ns(found, "r0/m0", streams(crowded)) for _ in range(5)] == expected
+    expected = [draw_time_in_service_ns(found, "r0/m0", streams(alone)) for _ in range(5)]
+    assert [draw_time_in_service_ns(found, "r0/m0", streams(crowded)) for _ in range(5)] == expected
 
 
 @pytest.mark.parametrize("seed", [1, 2])
 def test_another_seed_is_another_history(seed: int) -> None:
     found = fault(rate="4%/year")
-    first = time_in_service_ns(found, "r0/m0", streams(Simulation(seed=seed)))
-    assert first != time_in_service_ns(found, "r0/m0", streams(Simulation(seed=seed + 10)))
+    first = draw_time_in_service_ns(found, "r0/m0", streams(Simulation(seed=seed)))
+    assert first != draw_time_in_service_ns(found, "r0/m0", streams(Simulation(seed=seed + 10)))

@@ -18,10 +18,10 @@ def crash(at: str, duration: str | None, target: dict[str, Any] | None = None) -
 def test_a_crash_lasts_its_duration_and_reports_start_and_end() -> None:
     harness = Harness(crash("10s", "5s"))
     assert harness.up_at("r0/m0", [9, 12, 16]) == [True, False, True]
-    started = harness.tables.columns("faults.started")
+    started = harness.tables.view_columns("faults.started")
     assert started["fault"].tolist() == ["f0-machine-crash"]
     assert started["kind"].tolist() == ["machine-crash"]
-    assert harness.tables.columns("faults.ended")["time_s"].tolist() == [15.0]
+    assert harness.tables.view_columns("faults.ended")["time_s"].tolist() == [15.0]
 
 
 def test_without_duration_it_never_returns() -> None:
@@ -94,7 +94,7 @@ def test_a_failed_disk_is_replaced_empty_and_a_second_injection_is_absorbed() ->
     measured = harness.metrics()
     assert measured["faults.injected_count"] == 2
     assert measured["faults.no_effect_count"] == 1
-    assert harness.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
+    assert harness.tables.view_columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
 
 
 def test_rot_affects_what_is_stored_and_nothing_else() -> None:
@@ -116,7 +116,7 @@ def test_rot_affects_what_is_stored_and_nothing_else() -> None:
     harness.run()
     assert harness.affected() == [(10.0, "r0/m0/d0"), (20.0, "r0/m0/d0")]
     assert harness.metrics()["faults.no_effect_count"] == 2
-    assert harness.tables.columns("hardware.disk_damaged")["what"].tolist() == ["replica at True"] * 2
+    assert harness.tables.view_columns("hardware.disk_damaged")["what"].tolist() == ["replica at True"] * 2
 
 
 def test_a_rate_gives_the_expected_number_of_failures() -> None:
@@ -180,7 +180,7 @@ def test_every_row_of_a_trace_is_accounted_for(tmp_path: Path) -> None:
     )
     assert measured["faults.trace_dropped_count"] == 1
     assert measured["faults.trace_no_effect_count"] == 1
-    assert harness.tables.columns("faults.trace_dropped")["reason"].tolist() == ["after the end of the run"]
+    assert harness.tables.view_columns("faults.trace_dropped")["reason"].tolist() == ["after the end of the run"]
 
 
 def test_down_times_of_a_trace_are_kept(tmp_path: Path) -> None:

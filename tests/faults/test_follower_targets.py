@@ -55,7 +55,7 @@ def test_the_follower_of_a_database_is_its_standby_and_no_read_replica() -> None
     )
     platform = build(load_text(HEAD + body))
     assert len(hit(platform, "rds.agent")) == 1
-    agents = next(cell for cell in platform.context.cells.values() if hasattr(cell, "standby_machines"))
+    agents = next(cell for cell in platform.context.cells.values() if hasattr(cell, "list_standby_machines"))
     left = [member for machine in platform.context.datacenter.machines for member in agents.program.on(machine)]
     assert sorted((member.is_primary, member.is_replica) for member in left) == [(False, True), (True, False)]
 

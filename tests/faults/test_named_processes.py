@@ -72,7 +72,7 @@ def test_each_selected_part_of_a_dynamic_target_fails_at_the_rate(target, parts)
 
 def test_failures_at_a_rate_follow_the_leader():
     tables = _run("", "{kind: process-kill, rate: 0.3/s, restart_after: 4s, target: {leader: nuwa.server}}").tables
-    assert len(set(tables.column("faults.started", "target"))) > 1
+    assert len(set(tables.read_column("faults.started", "target"))) > 1
     assert tables.count("replog.leader_elected") >= tables.count("faults.started") > 3
 
 
@@ -113,7 +113,7 @@ def test_a_fault_on_workers_that_start_later_does_not_warn():
 
 def test_the_other_conditions_apply_to_named_links():
     result = _run("", "{kind: link-loss, at: 49s, target: {link: '*/nic', leader: nuwa.server, mode: all}}")
-    assert result.tables.column("faults.started", "target").tolist() == ["r0/m0/nic"]
+    assert result.tables.read_column("faults.started", "target").tolist() == ["r0/m0/nic"]
 
 
 def test_a_role_without_elections_has_no_leader():

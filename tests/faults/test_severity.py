@@ -13,7 +13,7 @@ from feitian_sim.faults.severity import Between
 from feitian_sim.faults.wiring import install
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, Simulation
-from feitian_sim.scenario import scenario_schema
+from feitian_sim.scenario import build_scenario_schema
 from feitian_sim.scenario.reference.explain import explain
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
@@ -31,7 +31,7 @@ def injections(*faults: dict[str, Any], until_s: int = 42) -> tuple[list[float],
     for time_s in range(12, until_s + 1, 10):
         sim.run_until(time_s * SECOND)
         seen.append(datacenter.disk("r0/m0/d0").slow_factor)
-    return seen, {name: column.tolist() for name, column in tables.columns("faults.severity_drawn").items()}
+    return seen, {name: column.tolist() for name, column in tables.view_columns("faults.severity_drawn").items()}
 
 
 def test_each_injection_on_each_target_has_a_severity_of_its_own() -> None:
@@ -54,7 +54,7 @@ def test_a_severity_does_not_depend_on_other_faults_and_a_fixed_one_is_no_fact()
 def test_the_draws_are_log_uniform() -> None:
     """Half of them lie below the geometric mean of the bounds, and each doubling is as likely as any other."""
     uniforms = (np.arange(1000) + 0.5) / 1000
-    values = np.array([Between(2.0, 32.0).at(uniform) for uniform in uniforms])
+    values = np.array([Between(2.0, 32.0).interpolate(uniform) for uniform in uniforms])
     assert np.median(values) == pytest.approx(8.0, rel=0.01)
     assert np.histogram(values, [2, 4, 8, 16, 32])[0].tolist() == [250] * 4
 
@@ -63,7 +63,7 @@ def test_bounds_have_the_unit_of_the_option_and_are_written_as_they_are_read() -
     written = {"between": ["20ms", "2s"]}
     skew = FAULT.validate_python({"kind": "clock-skew", "at": "1s", "target": {"machine": "r0/m0"}, "offset": written})
     assert skew.offset == Between(20 * MILLISECOND, 2 * SECOND)
-    assert isinstance(skew.offset.at(0.3), int)
+    assert isinstance(skew.offset.interpolate(0.3), int)
     assert FAULT.dump_python(skew, mode="json")["offset"] == written
 
 
@@ -89,7 +89,7 @@ def test_the_explanation_of_an_option_says_that_it_can_be_drawn() -> None:
 @pytest.mark.slow
 def test_editors_accept_what_is_drawn() -> None:
     jsonschema = pytest.importorskip("jsonschema")
-    validator = jsonschema.Draft7Validator(scenario_schema())
+    validator = jsonschema.Draft7Validator(build_scenario_schema())
     for factor, is_right in (({"between": [2, 20]}, True), (3, True), ({"betwen": [2, 20]}, False)):
         errors = list(validator.iter_errors({"name": "drawn", "duration": "1h", "faults": [{**SLOW, "factor": factor}]}))
         assert (not errors) is is_right

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.trace_facts import DisabledCounted
 
 def _emit(invariant: NoGrantsOnDisabledMachines, *facts: Any) -> None:
     for fact in facts:
-        invariant.subscriptions()[fact.kind](0, fact)
+        invariant.build_subscriptions()[fact.kind](0, fact)
 
 
 def _granted(machine: str, count: int = 1) -> UnitsGranted:

@@ -54,13 +54,13 @@ def run_job(work: dict[str, Any], faults: list[Any], duration: str, **sections: 
 
 def completion_s(result: RunResult) -> float:
     """Return the completion time of the only job, which must have succeeded."""
-    assert result.tables.column("fuxi.app_ended", "ok").tolist() == [True]
+    assert result.tables.read_column("fuxi.app_ended", "ok").tolist() == [True]
     (time_s,) = completions_s(result).values()
     return time_s
 
 
 def list_failures(result: RunResult) -> list[str]:
-    return [reason for reason in result.tables.column("fuxi.instance_ended", "reason").tolist() if reason]
+    return [reason for reason in result.tables.read_column("fuxi.instance_ended", "reason").tolist() if reason]
 
 
 def fault(kind: str, target: dict[str, Any], **keys: str) -> dict[str, Any]:
@@ -114,13 +114,13 @@ def test_memory_limits_fail_the_job_and_blacklist_no_machine():
 def test_a_service_leaves_a_machine_whose_worker_runtime_is_dead():
     """The killed worker and three more count as four failures; each start takes 0.5 s."""
     tables = run([SERVICE], [fault("process-kill", BUSY_WORKER)], "1m", pangu={}).tables
-    _, moved_s = tables.column("fuxi.partition_moved", "time_s")
+    _, moved_s = tables.read_column("fuxi.partition_moved", "time_s")
     assert 12 < moved_s < 13
 
 
 def test_a_service_uses_blacklisted_machines_again_when_they_have_recovered():
     tables = run([SERVICE], [fault("process-kill", ALL_WORKERS, restart_after="60s")], "2m", pangu={}).tables
-    _, moved_s = tables.column("fuxi.partition_moved", "time_s")
+    _, moved_s = tables.read_column("fuxi.partition_moved", "time_s")
     assert 70 < moved_s < 102
 
 
@@ -129,7 +129,7 @@ def test_a_table_is_served_again_after_the_runtime_of_its_only_worker_is_killed(
     fuxi = {"schedule": {"machine_choice": "pack"}}
     ots = {"workers": 1, "tables": [{"name": "t", "partitions": 1}]}
     tables = run([], [fault("process-kill", BUSY_WORKER)], "1m", pangu={}, fuxi=fuxi, ots=ots).tables
-    assert 12 < tables.column("fuxi.partition_moved", "time_s").max() < 13
+    assert 12 < tables.read_column("fuxi.partition_moved", "time_s").max() < 13
 
 
 # Hangs
@@ -146,14 +146,14 @@ def test_a_hung_worker_is_given_up_ten_minutes_after_the_first_unanswered_probe(
 def test_a_hung_job_master_is_replaced_and_its_successor_keeps_the_finished_work():
     result = run_job(ONE_INSTANCE, [fault("process-pause", BUSY_MASTER)], "12m")
     assert 660 < completion_s(result) < 665
-    assert result.tables.column("fuxi.app_master_ended", "reason").tolist() == ["unresponsive"]
+    assert result.tables.read_column("fuxi.app_master_ended", "reason").tolist() == ["unresponsive"]
     assert result.tables.count("fuxi.instance_ended") == 1
 
 
 def test_a_hung_worker_of_a_service_is_replaced():
     fuxi = {"probe_timeout": "50s"}
     tables = run([SERVICE], [fault("process-pause", BUSY_WORKER, at="11s")], "90s", pangu={}, fuxi=fuxi).tables
-    _, moved_s = tables.column("fuxi.partition_moved", "time_s")
+    _, moved_s = tables.read_column("fuxi.partition_moved", "time_s")
     assert 65 < moved_s < 67
 
 
@@ -213,14 +213,14 @@ def test_elided_probes_hide_no_fault(hidden_fault: dict[str, Any], elide: bool):
     """The JobMaster runs on r0/m0 and its worker on r0/m1. The first probe that is not answered is sent at 11 s."""
     fuxi = {"probe_timeout": "10s", "heartbeat": {"elide": elide}, "first_leader": {"rack": "r2"}}
     tables = run_job(task(1, "30s"), [hidden_fault], "22s", fuxi=fuxi, check={}).tables
-    assert tables.column("fuxi.instance_ended", "time_s").tolist() == [21]
+    assert tables.read_column("fuxi.instance_ended", "time_s").tolist() == [21]
 
 
 def test_a_pause_of_the_job_master_does_not_shorten_the_timeout():
     """The first probe is due at 12 s but sent at 14.5 s. The first round after 44.5 s is at 45 s."""
     faults = [fault("process-pause", BUSY_WORKER), fault("process-pause", BUSY_MASTER, at="11s", duration="3.5s")]
     tables = run_job(ONE_INSTANCE, faults, "50s", fuxi={"probe_timeout": "30s"}, check={}).tables
-    assert tables.column("fuxi.instance_ended", "time_s").tolist() == [45]
+    assert tables.read_column("fuxi.instance_ended", "time_s").tolist() == [45]
 
 
 # FX8 does not trust the prober
@@ -247,7 +247,7 @@ def test_the_check_finds_a_prober_that_gives_up_too_early(monkeypatch: pytest.Mo
 
 def test_a_client_without_a_session_excuses_no_second_master():
     invariant = HealthyProcessesContinue()
-    handlers = invariant.subscriptions()
+    handlers = invariant.build_subscriptions()
     history = {
         "fuxi.tubo_registered": {"machine": "m", "epoch": 1},
         "fuxi.process_started": {"machine": "m", "app": "a", "unit": 0, "worker": 1},

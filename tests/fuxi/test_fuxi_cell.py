@@ -280,8 +280,10 @@ def test_only_an_operator_may_drain_machines():
     cell = Cell()
     platform, machine = cell.platform, cell.platform.datacenter.client_machines[0]
     identities, answers = platform.identities, []
-    for port, credential in enumerate((identities.user("ann"), identities.operator()), 50_000):
-        endpoint = platform.kuafu.endpoint(platform.sim.owner(f"caller {port}"), machine, port, credential)
-        cell.at(port - 49_999, cell.fuxi.operator(endpoint).drain, ["r0/m1"], lambda *answer: answers.append(answer))
+    for port, credential in enumerate((identities.issue_for_user("ann"), identities.issue_for_operator()), 50_000):
+        endpoint = platform.kuafu.open_endpoint(platform.sim.owner(f"caller {port}"), machine, port, credential)
+        cell.at(
+            port - 49_999, cell.fuxi.create_operator(endpoint).drain, ["r0/m1"], lambda *answer: answers.append(answer)
+        )
     cell.run(10)
     assert answers == [("r0/m1", "permission-missing"), ("r0/m1", "")]

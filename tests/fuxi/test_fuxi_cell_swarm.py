@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.fuxi.facts import MachineBack
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.random_streams import stream_key
+from feitian_sim.kernel.random_streams import derive_stream_key
 from tests.support.fuxi.cell_with_apps import Cell, Sweep
 
 ROLES = ("fuxi.tubo", "fuxi.worker", "fuxi.master", "fuxi.jobmaster", "kuafu.proxy")
@@ -70,7 +70,7 @@ class Dice:
     """Draws of one seed."""
 
     def __init__(self, seed: int) -> None:
-        self._stream = Stream(stream_key(seed, 0, "test.swarm", "", ""))
+        self._stream = Stream(derive_stream_key(seed, 0, "test.swarm", "", ""))
 
     def number(self, low: float, high: float) -> float:
         return round(low + (high - low) * self._stream.uniform(), 3)

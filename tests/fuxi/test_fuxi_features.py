@@ -139,8 +139,8 @@ class Families(SweepKind):
         else:
             super().start(host)
 
-    def rejection_reason(self, description: Any, config: Any) -> str:
-        return "" if isinstance(description, Family) else super().rejection_reason(description, config)
+    def explain_rejection(self, description: Any, config: Any) -> str:
+        return "" if isinstance(description, Family) else super().explain_rejection(description, config)
 
 
 def test_f11_a_master_may_be_started_under_any_other_and_survives_it():

@@ -12,7 +12,7 @@ from pydantic import TypeAdapter, ValidationError
 from feitian_sim.fuxi.job.plan import build_plan
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
-from feitian_sim.fuxi.loads.trace_inputs import inputs_of
+from feitian_sim.fuxi.loads.trace_inputs import create_input_chooser
 from feitian_sim.fuxi.loads.trace_plans import TOO_LARGE, TOO_WIDE, MachineSize, TracePlanner
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
@@ -47,28 +47,28 @@ def test_a_paper_job_has_maps_and_reduces_of_one_time(sim: Simulation, kind: str
             "time": {"kind": "uniform", "low": "10s", "high": "10m"},
         }
     )
-    plan = build_plan(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines)
+    plan = build_plan(shape.build_job("w-1", stream(sim)), DIMENSIONS, SIZE.machines)
     maps, reduces = plan.tasks
     assert (maps.instances, reduces.instances) == (100, 10)
     assert maps.vector == (500, 2 * GB, 0)
     assert maps.time_ns == reduces.time_ns
     assert maps.output_bytes == left  # type: ignore[union-attr]
-    again = build_plan(shape.job("w-2", stream(Simulation(seed=2))), DIMENSIONS, SIZE.machines)
+    again = build_plan(shape.build_job("w-2", stream(Simulation(seed=2))), DIMENSIONS, SIZE.machines)
     assert again.tasks[0].time_ns != maps.time_ns
 
 
 def test_a_paper_job_may_have_fewer_workers_than_instances(sim: Simulation) -> None:
     """The next whole number of them, at least one."""
     shape = PaperJob.model_validate({"kind": "wordcount", "maps": 1000, "reduces": 2, "workers_per_instance": 0.386})
-    maps, reduces = build_plan(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines).tasks
+    maps, reduces = build_plan(shape.build_job("w-1", stream(sim)), DIMENSIONS, SIZE.machines).tasks
     assert (maps.instances, maps.workers) == (1000, 386)
     assert (reduces.instances, reduces.workers) == (2, 1)
 
 
 def test_instances_of_a_paper_job_may_differ_about_the_same_mean(sim: Simulation) -> None:
     fields = {"kind": "terasort", "maps": 10, "reduces": 10, "time": "40s"}
-    same = PaperJob.model_validate(fields).job("t-1", stream(sim)).tasks["map"].time
-    spread = PaperJob.model_validate({**fields, "spread": 0.5}).job("t-1", stream(sim)).tasks["map"].time
+    same = PaperJob.model_validate(fields).build_job("t-1", stream(sim)).tasks["map"].time
+    spread = PaperJob.model_validate({**fields, "spread": 0.5}).build_job("t-1", stream(sim)).tasks["map"].time
     assert spread.compute_mean() == pytest.approx(same.compute_mean(), rel=1e-6)
     # Of a log-normal: a sixth lies more than one sigma below the median.
     low, middle = spread.quantile(0.15866), spread.quantile(0.5)
@@ -78,14 +78,14 @@ def test_instances_of_a_paper_job_may_differ_about_the_same_mean(sim: Simulation
 def test_each_job_can_have_a_package_of_its_own(sim: Simulation) -> None:
     """By its number."""
     shape = PaperJob.model_validate({"kind": "wordcount", "maps": 1, "reduces": 1, "package": "/dataset/{number:04d}"})
-    packages = [shape.job(f"mix.w-{number}", stream(sim)).tasks["map"].package for number in (3, 14)]
+    packages = [shape.build_job(f"mix.w-{number}", stream(sim)).tasks["map"].package for number in (3, 14)]
     assert packages == ["/dataset/0003", "/dataset/0014"]
 
 
 def test_a_sort_goes_from_pangu_to_pangu(sim: Simulation) -> None:
     """Maps read files in splits; reduces pull what they leave, sort it, and write it to Pangu."""
     shape = SortJob.model_validate({"kind": "sort", "input": "/dataset/*", "reduces": 7, "map_rate": "80MB/s"})
-    plan = build_plan(shape.job("s-1", stream(sim)), DIMENSIONS, SIZE.machines)
+    plan = build_plan(shape.build_job("s-1", stream(sim)), DIMENSIONS, SIZE.machines)
     maps, reduces = plan.tasks
     assert (maps.instances, maps.split_bytes, maps.rate_bytes_per_s) == (0, 64 << 20, 80_000_000)
     assert (reduces.instances, reduces.output_ratio) == (7, 1.0)
@@ -160,7 +160,7 @@ def test_instances_in_waves_share_the_duration_of_their_task() -> None:
 def test_arrivals_and_durations_scale_apart() -> None:
     """Twice the rate of arrivals, three times the work."""
     planner = TracePlanner(trace_load(time_scale=0.5, duration_scale=3), SIZE)
-    assert planner.arrival_ns(JOB) == 3_500_000_000
+    assert planner.compute_arrival_ns(JOB) == 3_500_000_000
     assert planner.plan(JOB, "x").tasks[1].time_ns == 90 * SECOND
 
 
@@ -172,7 +172,7 @@ def test_a_job_that_cannot_run_is_rejected_with_the_reason() -> None:
         TraceTask("whole cluster", 48, SECOND, is_gang=True),
         TraceTask("elastic", 49, SECOND),
     ]
-    assert [planner.rejection_reason(TraceJob(0, "j", (task,))) for task in tasks] == [TOO_LARGE, TOO_WIDE, "", ""]
+    assert [planner.explain_rejection(TraceJob(0, "j", (task,))) for task in tasks] == [TOO_LARGE, TOO_WIDE, "", ""]
 
 
 def test_jobs_of_bytes_take_their_bytes_at_a_rate() -> None:
@@ -191,7 +191,7 @@ def test_jobs_of_bytes_take_their_bytes_at_a_rate() -> None:
 def test_inputs_of_traces_are_runs_of_the_datasets_files() -> None:
     """The same name is the same file; after the last comes the first; a task reads as many bytes as it did."""
     sizes = [100, 50, 70]
-    inputs = inputs_of(3, lambda number: f"/d/{number}", sizes.__getitem__)
+    inputs = create_input_chooser(3, lambda number: f"/d/{number}", sizes.__getitem__)
     (first,) = inputs("in", 1)
     assert inputs("in", sizes[int(first[-1])] + 1) == (first, f"/d/{(int(first[-1]) + 1) % 3}")
     assert len(inputs("in", 3 * sum(sizes))) == 9
@@ -232,7 +232,7 @@ def test_jobs_of_swim_read_the_dataset_with_locality(tmp_path: Path, reads: str,
     (tmp_path / "fb.yaml").write_text(_SCENARIO.replace("rate: 100MB/s", f"rate: 100MB/s{reads}"))
     ran = build(load(tmp_path / "fb.yaml")).run()
     assert ran.metrics["fuxi.jobs_finished_count"] == 3
-    operations = ran.facts.columns("pangu.operation")
+    operations = ran.facts.view_columns("pangu.operation")
     read = operations["op"].astype(str) == "read" if operations else []
     assert (int(operations["size_bytes"][read].sum()) if operations else 0) == read_bytes
     if read_bytes:

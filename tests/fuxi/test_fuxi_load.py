@@ -54,7 +54,7 @@ class Harness:
         self.sim.run_until(int(seconds * SECOND))
         for probe in self.sim.final_probes:
             probe()
-        return measure(METRICS, Tables(self.tables.columns, duration_s=seconds))
+        return measure(METRICS, Tables(self.tables.view_columns, duration_s=seconds))
 
 
 def jobs(**fields: Any) -> dict[str, Any]:
@@ -138,7 +138,7 @@ def test_rejected_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
         fails=lambda plan: plan.name == "mix.w-0",
     )
     measured = harness.run(200)
-    accounts = harness.tables.columns("fuxi.load_account")
+    accounts = harness.tables.view_columns("fuxi.load_account")
     reported = {name: int(accounts[name][0]) for name in ("started", "rejected", "finished", "failed", "running", "lost")}
     assert reported == {"started": 9, "rejected": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
     assert measured["fuxi.jobs_unaccounted_count"] == 0
@@ -184,7 +184,7 @@ def test_a_replay_submits_each_job_when_it_arrived(tmp_path: Path) -> None:
     assert harness.cell.submitted[0][3].tasks[0].vector == (1000, 10**9, 0)
     counts = [measured[f"fuxi.trace_{name}_count"] for name in ("rows", "kept", "dropped", "jobs", "instances")]
     assert counts == [4, 3, 1, 2, 4]
-    dropped = harness.tables.columns("fuxi.trace_dropped")
+    dropped = harness.tables.view_columns("fuxi.trace_dropped")
     assert dropped["reason"].tolist() == ["asks for more than a machine has"]
     assert harness.load.check() == []
 

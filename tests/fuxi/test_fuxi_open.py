@@ -16,7 +16,7 @@ from feitian_sim.fuxi.job.facts import JobStarted
 from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as LOAD_METRICS
 from feitian_sim.fuxi.metrics import METRICS
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, get_upper_bound, measure
 from feitian_sim.scenario import build, load_text
 
 Rows = tuple[str, list[tuple[Any, ...]]]
@@ -40,17 +40,17 @@ def measured(**tables: Rows) -> dict[str, float]:
 def test_a_job_that_never_ended_makes_completion_a_lower_bound() -> None:
     """Its load had started all its jobs, so this one was to end, and may take for ever."""
     found = measured(app_submitted=SUBMITTED, app_ended=ENDED, unfinished=WAITED_FOR, load_complete=COMPLETE)
-    assert (found["fuxi.job_completion_s.max"], upper_bound(found["fuxi.job_completion_s.max"])) == (50, math.inf)
+    assert (found["fuxi.job_completion_s.max"], get_upper_bound(found["fuxi.job_completion_s.max"])) == (50, math.inf)
     assert (found["fuxi.job_completion_s.count"], found["fuxi.job_completion_s.open"]) == (1, 1)
 
 
 def test_of_a_load_that_continues_some_jobs_are_always_open() -> None:
     """They are taken to end soon, once others have ended; where none ever has, nothing says so."""
     found = measured(app_submitted=SUBMITTED, app_ended=ENDED, unfinished=WAITED_FOR)
-    assert upper_bound(found["fuxi.job_completion_s.max"]) == found["fuxi.job_completion_s.max"] == 50
+    assert get_upper_bound(found["fuxi.job_completion_s.max"]) == found["fuxi.job_completion_s.max"] == 50
     stuck = measured(app_submitted=(SUBMITTED[0], SUBMITTED[1][1:]), unfinished=WAITED_FOR)
-    assert upper_bound(stuck["fuxi.job_completion_s.max"]) == math.inf
-    assert upper_bound(stuck["fuxi.job_slowdown_ratio.mean"]) == math.inf
+    assert get_upper_bound(stuck["fuxi.job_completion_s.max"]) == math.inf
+    assert get_upper_bound(stuck["fuxi.job_slowdown_ratio.mean"]) == math.inf
 
 
 def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_requested() -> None:
@@ -80,7 +80,7 @@ def test_a_fuxi_master_without_a_successor_is_a_failover_that_lasts() -> None:
     last = ("time_s machine epoch", [(20.0, "m1", 1), (60.0, "m2", 2)])
     found = measured(master_ready=ready, master_stopped=last)
     assert (found["fuxi.failover_s.max"], found["fuxi.failover_s.open"]) == (40, 1)
-    assert upper_bound(found["fuxi.failover_s.max"]) == math.inf
+    assert get_upper_bound(found["fuxi.failover_s.max"]) == math.inf
 
 
 def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> None:
@@ -92,7 +92,7 @@ def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> No
     assert found["fuxi.decisions_expired_count"] == 1
     found = measured(decisions=decisions, unfinished=queued)
     assert found["fuxi.decision_s"] == pytest.approx(40.02 / 4)
-    assert upper_bound(found["fuxi.decision_max_s"]) == math.inf
+    assert get_upper_bound(found["fuxi.decision_max_s"]) == math.inf
     assert found["fuxi.decision_max_s"] == 30
 
 
@@ -112,7 +112,7 @@ def test_workers_that_never_come_up_raise_the_mean_start() -> None:
     rest = (0,) * len(others.split())
     assert measured(job_open=(names, [(100.0, "l.b", 3, 2.0, 1, 1.0, *rest)]))["fuxi.worker_start_s"] == 2
     found = measured(job_open=(names, [(100.0, "l.b", 3, 2.0, 1, 42.0, *rest)]))
-    assert (found["fuxi.worker_start_s"], upper_bound(found["fuxi.worker_start_s"])) == (12, math.inf)
+    assert (found["fuxi.worker_start_s"], get_upper_bound(found["fuxi.worker_start_s"])) == (12, math.inf)
 
 
 SERVICE: Rows = ("time_s app app_kind user", [(0.0, "kv", "service", "u")])
@@ -154,13 +154,13 @@ def test_the_halves_of_a_split_partition_are_its_keys() -> None:
     requested = (WAITED_FOR[0], [(100.0, "fuxi.app_submitted", "kv", "l", 50.0, 1)])
     for alone in (measured(app_submitted=SERVICE), measured(unfinished=requested)):
         unowned = alone["fuxi.partitions_unowned_count"]
-        assert (unowned, upper_bound(unowned)) == (1, math.inf)
+        assert (unowned, get_upper_bound(unowned)) == (1, math.inf)
 
 
 def test_requests_and_packages_that_never_came_count() -> None:
     rows = [(100.0, "fuxi.service_request", "read", "l", 80.0, 1), (100.0, "fuxi.package_fetched", "p", "", 10.0, 1)]
     found = measured(unfinished=(WAITED_FOR[0], rows))
-    assert upper_bound(found["fuxi.request_latency_s.max"]) == math.inf
+    assert get_upper_bound(found["fuxi.request_latency_s.max"]) == math.inf
     assert found["fuxi.request_latency_s.max"] == 20
     assert found["fuxi.package_fetch_s.max"] == 90
 
@@ -187,7 +187,7 @@ load:
     metrics = ran.metrics
     assert (metrics["fuxi.instances_count"], metrics["fuxi.attempts_count"]) == (9, 8)
     assert metrics["fuxi.instances_scheduled_count"] == 8
-    assert upper_bound(metrics["fuxi.job_completion_s.mean"]) == math.inf
+    assert get_upper_bound(metrics["fuxi.job_completion_s.mean"]) == math.inf
     assert metrics["fuxi.job_completion_s.mean"] == 100
     in_flight = ran.tables.columns("fuxi.instance_open")
     assert len(in_flight["instance"]) == 4

@@ -102,7 +102,7 @@ def test_jobs_that_are_submitted_together_keep_the_order_of_their_trace(model, t
         write_trace(tmp_path, [RigidJob(number, 0, 20, 32, 20) for number in range(17)], 4, 8, "10m"), model
     )
     assert list(starts_s(result)) == [f"t.job-{number}" for number in range(17)]
-    assert result.tables.column("fuxi.queue", "jobs_running").max() <= 1
+    assert result.tables.read_column("fuxi.queue", "jobs_running").max() <= 1
 
 
 def test_a_queue_on_one_core_needs_no_room_for_masters(tmp_path):

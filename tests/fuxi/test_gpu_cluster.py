@@ -59,9 +59,9 @@ def test_a_pod_is_a_job_of_one_instance_with_its_gpus(tmp_path: Path) -> None:
     config = FuxiTraceLoad.model_validate({"kind": "fuxi-trace", "format": "alibaba-gpu", "file": "pods.csv"})
     dimensions = Dimensions(gpus=("T4",))
     # Without a V100 there is no machine for the third job.
-    machines = {dimensions.vector({"cpu": 96_000, "memory": 99 * GIB, "gpu": 2000}): 1}
+    machines = {dimensions.build_vector({"cpu": 96_000, "memory": 99 * GIB, "gpu": 2000}): 1}
     planner = TracePlanner(config, MachineSize(dimensions, 64 * GIB, machines))
-    reading = read_jobs("alibaba-gpu", [tmp_path / "pods.csv"], Selection(), reject=planner.rejection_reason)
+    reading = read_jobs("alibaba-gpu", [tmp_path / "pods.csv"], Selection(), reject=planner.explain_rejection)
     assert [planner.plan(job, "").tasks[0].vector for job in reading.jobs] == [(4000, 8 * GIB, 0, 460, 0)]
     assert reading.account.dropped[TOO_LARGE] == 2
     assert reading.account.balanced()

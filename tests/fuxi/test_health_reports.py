@@ -26,7 +26,7 @@ def test_failed_launches_are_forgotten_although_a_disk_has_failed_before_them():
     tubo.machine.disks[0].fail("test")
     cell.submit("a", Sweep(pieces=90, workers=90), 1.1)
     cell.run(15)
-    assert tubo.core.health(1, 1) == 0
+    assert tubo.core.compute_health(1, 1) == 0
     tubo.machine.disks[0].replace()
     cell.run(40)
     assert cell.core.context.machines[tubo.machine.index].health == 100

@@ -36,15 +36,15 @@ def _submit(tasks: dict[str, Any], at_s: int = 0) -> list[dict[str, Any]]:
 
 
 def _get_job_time_s(result: RunResult) -> float:
-    assert result.tables.column("fuxi.app_ended", "ok").all()
+    assert result.tables.read_column("fuxi.app_ended", "ok").all()
     (time_s,) = completions_s(result).values()
     return time_s
 
 
 def _count_attempts_on(result: RunResult, machine: str) -> Counter[str]:
     """Count the attempts that ran on a machine, by task."""
-    machines = result.tables.column("fuxi.instance_ended", "machine")
-    return Counter(result.tables.column("fuxi.instance_ended", "task")[machines == machine])
+    machines = result.tables.read_column("fuxi.instance_ended", "machine")
+    return Counter(result.tables.read_column("fuxi.instance_ended", "task")[machines == machine])
 
 
 def _kill(at_s: int, **target: str) -> dict[str, Any]:

@@ -20,7 +20,7 @@ faults:
 
 def test_a_machine_that_came_back_over_a_degraded_link_is_lost_again():
     """Its heartbeats are never elided, while those of all others are, and so need no timer."""
-    lost_s = build(load_text(LOST_TWICE)).run().tables.column("fuxi.machine_lost", "time_s")
+    lost_s = build(load_text(LOST_TWICE)).run().tables.read_column("fuxi.machine_lost", "time_s")
     assert lost_s.tolist() == [4, 22]
 
 
@@ -39,9 +39,9 @@ faults:
 def test_a_loss_that_only_the_next_master_detects_is_reported_once():
     """The second master is elected within a session of 6 s, and waits for 30 s. The third finds nothing new."""
     tables = build(load_text(LOST_IN_A_FAILOVER)).run().tables
-    (lost_s,) = tables.column("fuxi.machine_lost", "time_s")
+    (lost_s,) = tables.read_column("fuxi.machine_lost", "time_s")
     assert 50 < lost_s < 60
-    assert tables.column("fuxi.machine_lost", "silent_s")[0] < 35
+    assert tables.read_column("fuxi.machine_lost", "silent_s")[0] < 35
 
 
 def test_a_machine_that_returns_under_the_next_master_is_reported():
@@ -51,7 +51,7 @@ def test_a_machine_that_returns_under_the_next_master_is_reported():
         " {kind: process-kill, at: 50s, restart_after: 1s, target: {leader: fuxi.master}}]"
     )
     tables = build(load_text(LOST_IN_A_FAILOVER, overrides=[faults])).run().tables
-    (back_s,) = tables.column("fuxi.machine_back", "time_s")
+    (back_s,) = tables.read_column("fuxi.machine_back", "time_s")
     assert 70 <= back_s < 75
 
 
@@ -73,7 +73,7 @@ faults:
 def test_a_worker_that_a_restarted_application_master_never_saw_does_not_block_its_replacement():
     """Its machine reports to the new FuxiMaster only after the application's new master has registered."""
     tables = build(load_text(BACK_AFTER_TWO_FAILOVERS)).run().tables
-    assert tables.column("fuxi.service_started", "adopted").tolist() == [0, 7]
+    assert tables.read_column("fuxi.service_started", "adopted").tolist() == [0, 7]
     assert not tables.count("fuxi.units_wanted")
-    (restored_s,) = [time_s for time_s in tables.column("fuxi.quota_restored", "time_s") if time_s > 10]
+    (restored_s,) = [time_s for time_s in tables.read_column("fuxi.quota_restored", "time_s") if time_s > 10]
     assert 45 < restored_s < 55

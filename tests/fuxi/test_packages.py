@@ -91,7 +91,9 @@ def test_whoever_dies_all_others_get_it(role: str):
     source = next(
         host.machine
         for host in cell.fuxi.machines
-        if host.machine is not tracker and host.machine.name in needed and host.tubo._packages._store.pieces_of("w")
+        if host.machine is not tracker
+        and host.machine.name in needed
+        and host.tubo._packages._store.get_stored_pieces("w")
     )
     dead = {"tracker": [tracker], "source": [source], "both": [tracker, source]}[role]
     for machine in dead:
@@ -106,9 +108,9 @@ def test_a_tubo_that_is_started_again_fetches_only_what_is_missing():
     cell = spreading(12)
     cell.run(34)
     host = next(
-        machine for machine in cell.fuxi.machines if machine.tubo._packages._store.pieces_of("w").bit_count() > 10
+        machine for machine in cell.fuxi.machines if machine.tubo._packages._store.get_stored_pieces("w").bit_count() > 10
     )
-    there = host.tubo._packages._store.pieces_of("w").bit_count()
+    there = host.tubo._packages._store.get_stored_pieces("w").bit_count()
     host.tubo.daemon.kill()
     cell.at(36, host.tubo.daemon.start)
     cell.run(100)
@@ -120,7 +122,7 @@ def test_a_tubo_that_is_started_again_fetches_only_what_is_missing():
 def test_a_disk_that_fails_meanwhile_is_no_launch():
     cell = spreading(12)
     cell.run(34)
-    host = next(machine for machine in cell.fuxi.machines if machine.tubo._packages._store.pieces_of("w"))
+    host = next(machine for machine in cell.fuxi.machines if machine.tubo._packages._store.get_stored_pieces("w"))
     host.machine.disks[0].fail("a test")
     # The launch is tried again and again, which is costly, so the run ends with the first failure.
     for tenths in range(341, 451):
@@ -167,7 +169,7 @@ def test_what_a_disk_has_lost_is_fetched_again(lost: str):
         disk.fail("a test")
         disk.replace()
     assert not host.tubo._packages.is_here("w")
-    assert not host.tubo._packages._store.pieces_of("w")
+    assert not host.tubo._packages._store.get_stored_pieces("w")
     cell.submit("b", Sweep(pieces=99, workers=99, piece_ns=300 * 10**9, package="w"), 70.0)
     cell.run(400)
     assert len([item for item in cell.of(PackageFetched) if item.machine == host.machine.name]) == 2
@@ -176,8 +178,8 @@ def test_what_a_disk_has_lost_is_fetched_again(lost: str):
 def test_what_comes_onto_a_disk_that_is_lost_and_replaced_meanwhile_does_not_count():
     cell = spreading(12)
     cell.run(33)
-    host = next(machine for machine in cell.fuxi.machines if machine.tubo._packages._store.pieces_of("w"))
-    there = host.tubo._packages._store.pieces_of("w").bit_count()
+    host = next(machine for machine in cell.fuxi.machines if machine.tubo._packages._store.get_stored_pieces("w"))
+    there = host.tubo._packages._store.get_stored_pieces("w").bit_count()
     assert 0 < there < 40
     host.machine.disks[0].fail("a test")
     host.machine.disks[0].replace()

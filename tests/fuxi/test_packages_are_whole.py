@@ -22,8 +22,8 @@ def _emit(*facts: Any) -> list[int]:
     invariants = [pieces, OnlyStoredBlocksAreSent(pieces)]
     for fact in facts:
         for invariant in invariants:
-            if fact.kind in invariant.subscriptions():
-                invariant.subscriptions()[fact.kind](0, fact)
+            if fact.kind in invariant.build_subscriptions():
+                invariant.build_subscriptions()[fact.kind](0, fact)
     return [invariant.evaluated for invariant in invariants]
 
 

@@ -16,7 +16,7 @@ class _Story:
 
     def __init__(self, **changes: Any) -> None:
         self.invariant = BorrowedQuotaIsReclaimed()
-        self._receives = self.invariant.subscriptions()
+        self._receives = self.invariant.build_subscriptions()
         self._now_ns = 0
         self.changes = changes
 

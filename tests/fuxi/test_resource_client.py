@@ -52,18 +52,20 @@ class Harness:
         self.answers = True
         self.master = self.listen("r0/m0")
         self.directory = Directory(self.master.address)
-        self.endpoint = self.kuafu.endpoint(self.sim.owner("app"), self.hardware.machine("r1/m1"), 100, self._name("app"))
+        self.endpoint = self.kuafu.open_endpoint(
+            self.sim.owner("app"), self.hardware.machine("r1/m1"), 100, self._name("app")
+        )
         self.link = ResourceClient(
             self.sim, self.endpoint, self.directory, "a", 1, self, call_ns=5 * SECOND, retry_ns=SECOND
         )
         self.run()
 
     def _name(self, name: str) -> Any:
-        return PlainGuard().user(name)
+        return PlainGuard().issue_for_user(name)
 
     def listen(self, machine: str) -> Any:
         owner = self.sim.owner(f"master@{machine}")
-        endpoint = self.kuafu.endpoint(owner, self.hardware.machine(machine), 7100, self._name("master"))
+        endpoint = self.kuafu.open_endpoint(owner, self.hardware.machine(machine), 7100, self._name("master"))
         for kind in (Register, Demand, Ended):
             endpoint.serve(kind, self._serve, NOTIFY_MASTER)
         return endpoint
@@ -161,11 +163,11 @@ def test_a_grant_of_before_a_master_registered_is_void_and_does_not_swallow_the_
     """It was on its way to the master's former attempt, or the answer was lost that reported the same units."""
     box = GrantBox()
     box.add(1, "r0/m1", 2)
-    old = box.next("a", 1)
+    old = box.take_next_granted("a", 1)
     box.reset()
     harness = Harness(Registered(1, (Holding(1, "r0/m1", 2),), settled=box.settled))
     box.add(1, "r0/m0", 1)
-    new = box.next("a", 1)
+    new = box.take_next_granted("a", 1)
     assert old is not None
     assert new is not None
     for message in (old, new) if late == "before the next" else (new, old):
@@ -260,7 +262,9 @@ def test_failovers_during_an_outage_leave_one_registration_loop() -> None:
     harness = Harness()
     attempts: list[Any] = []
     for port in range(7101, 7105):
-        endpoint = harness.kuafu.endpoint(harness.master.owner, harness.master.machine, port, harness.master.credential)
+        endpoint = harness.kuafu.open_endpoint(
+            harness.master.owner, harness.master.machine, port, harness.master.credential
+        )
         endpoint.serve(Register, lambda call: attempts.append(call.fail("not the leader")), NOTIFY_MASTER)
         harness.directory.move(endpoint.address)
         harness.run()

@@ -14,9 +14,9 @@ _AMOUNTS = st.tuples(*[st.integers(0, 10**13)] * 4)
 
 def test_a_vector_names_what_the_cell_has():
     dimensions = Dimensions(("licence",))
-    assert dimensions.vector({"licence": 2, "cpu": 500}) == (500, 0, 0, 2)
+    assert dimensions.build_vector({"licence": 2, "cpu": 500}) == (500, 0, 0, 2)
     with pytest.raises(KeyError, match="gpu"):
-        dimensions.vector({"gpu": 1})
+        dimensions.build_vector({"gpu": 1})
 
 
 @given(_AMOUNTS, _AMOUNTS)

@@ -29,8 +29,8 @@ class _Story:
 
     def notify(self, now_ns: int, fact: Any) -> None:
         for invariant in (self.chain, self.machines):
-            if fact.kind in invariant.subscriptions():
-                invariant.subscriptions()[fact.kind](now_ns, fact)
+            if fact.kind in invariant.build_subscriptions():
+                invariant.build_subscriptions()[fact.kind](now_ns, fact)
 
     def plan(
         self, now_ns: int, number: int, task: str, times: list[int], after: str = "", along: str = "", **what: Any
@@ -152,7 +152,7 @@ def test_jobs_are_forgotten_when_they_are_over():
 @pytest.mark.slow
 def test_both_are_evaluated_in_a_check_of_jobs():
     generator = TrialGenerator(load(_SCENARIOS / "check" / "fuxi.yaml"), "none")
-    found = evaluate_trial(generator, generator.trial(1))
+    found = evaluate_trial(generator, generator.draw_trial(1))
     assert not found.failed
     assert found.evaluated["FX13"] > 100
     assert found.evaluated["FX14"] == 9

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.results.job_times import measure_job_times
-from feitian_sim.report.figures.run.completion import completions, still_open
+from feitian_sim.report.figures.run.completion import measure_completions, measure_unfinished_ages_s
 from tests.support.fuxi.runs import job, simulate, task, write
 
 MODELS = ("explicit", "batched")
@@ -36,7 +36,7 @@ def test_the_times_of_jobs_include_an_outage_of_the_scheduler(tmp_path: Path) ->
     assert metrics["fuxi.job_bounded_slowdown_ratio.max"] == pytest.approx(metrics["fuxi.job_completion_s.max"] / 10)
     requests = result.tables.columns("workloads.request")
     latencies_s = np.sort(requests["time_s"] - requests["start_s"])
-    assert np.sort(completions(result.tables)[0]) == pytest.approx(latencies_s, abs=0.01)
+    assert np.sort(measure_completions(result.tables)[0]) == pytest.approx(latencies_s, abs=0.01)
     (succeeded,) = (group for group in measure_job_times(result.tables) if group.outcome == "succeeded")
     assert succeeded.whole.total_s == pytest.approx(latencies_s.mean(), abs=0.01)
 
@@ -63,6 +63,6 @@ def test_jobs_that_no_master_has_answered_are_in_the_table_the_figure_and_the_ma
     result = simulate(write(tmp_path, loads, duration="30s", sample_every="10s", faults=[kill_masters()]), "explicit")
     assert result.metrics["fuxi.makespan_s"] == 10
     assert result.metrics["fuxi.jobs_submitted_count"] == 0
-    assert still_open(result.tables).tolist() == [10, 10]
+    assert measure_unfinished_ages_s(result.tables).tolist() == [10, 10]
     (group,) = measure_job_times(result.tables)
     assert (group.outcome, group.count, group.whole.total_s) == ("unfinished", 2, 10)

@@ -41,11 +41,11 @@ class Machine:
     def do(self, effects: list[Effect]) -> None:
         for effect in effects:
             if isinstance(effect, Start):
-                self.table.own(effect.process, self.sim.owner("p"))
+                self.table.attach_owner(effect.process, self.sim.owner("p"))
                 self.starting.append(effect.process)
             elif isinstance(effect, Kill):
                 self.killing.append(effect.process)
-        updates = self.tubo.updates.next()
+        updates = self.tubo.updates.prepare_next()
         if updates is not None:
             self.tubo.updates.acknowledge(updates)
             self.updates += updates.freed
@@ -239,12 +239,12 @@ def test_a_new_fuxi_master_never_learns_of_what_the_old_one_allowed(machine: Mac
 
 def test_a_fuxi_master_is_asked_about_every_application_also_one_that_only_waits(machine: Machine):
     machine.start(1)
-    hello = machine.tubo.hello(1, 1)
+    hello = machine.tubo.build_hello(1, 1)
     assert (hello.running, hello.masters, hello.others) == ((), (), ("a",))
     machine.do(machine.tubo.on_welcome(Welcome(1, ("a",)), 0))
     machine.allow(1)
     assert machine.come_up() == [1]
-    assert machine.tubo.hello(1, 1).others == ()
+    assert machine.tubo.build_hello(1, 1).others == ()
 
 
 def test_an_allowance_that_was_missed_is_noticed(machine: Machine):
@@ -259,12 +259,12 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
     """It was on its way when the machine was lost; had the next one its number, the Tubo would count it as taken."""
     box = AllowBox()
     box.add("a", 1, UNIT, 1)
-    old = box.next(1, GRACE)
+    old = box.take_next_allow(1, GRACE)
     # The machine is lost, and says Hello again having taken nothing.
     box.reset()
     machine.do(machine.tubo.on_welcome(Welcome(1, (), box.settled), 0))
     box.add("b", 1, UNIT, 2)
-    new = box.next(1, GRACE)
+    new = box.take_next_allow(1, GRACE)
     assert old is not None
     assert new is not None
     for message in (old, new) if late == "before the next" else (new, old):
@@ -275,7 +275,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
     assert box.acknowledge(new)
     assert {name: app.units[1].allowed for name, app in machine.table.apps.items()} == {"b": 2}
     box.add("b", 1, UNIT, 1)
-    last = box.next(1, GRACE)
+    last = box.take_next_allow(1, GRACE)
     assert last is not None
     assert machine.tubo.allow(last, 0)[0] == Ack(1)
     assert machine.tubo.table.apps["b"].units[1].allowed == 3
@@ -284,7 +284,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
 def test_a_welcome_leaves_what_is_in_flight_to_be_taken(machine: Machine):
     box = AllowBox()
     box.add("a", 1, UNIT, 1)
-    message = box.next(1, GRACE)
+    message = box.take_next_allow(1, GRACE)
     assert message is not None
     machine.do(machine.tubo.on_welcome(Welcome(1, ("a",), box.settled), 0))
     machine.counted["a", 1] = 1
@@ -391,7 +391,7 @@ def test_the_accounts_agree_with_the_fuxi_masters_under_any_order_of_events(even
             case "gone":
                 machine.go()
             case "die":
-                there = machine.table.processes()
+                there = machine.table.list_processes()
                 if number < len(there):
                     owner = there[number].owner
                     assert owner is not None

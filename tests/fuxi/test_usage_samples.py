@@ -48,7 +48,7 @@ def recount(cell: FuxiCell) -> tuple[int | None, int, int, int]:
         if updates.in_flight is not None and updates.in_flight.seq > machine.received:
             freed += [(part.app, part.unit, part.count, updates.in_flight in queued) for part in updates.in_flight.freed]
         for name, unit, count, is_queued in freed:
-            amount = count * (scheduler.vector_on(machine.index, name, unit) or (0,))[0]
+            amount = count * (scheduler.get_unit_vector(machine.index, name, unit) or (0,))[0]
             known -= amount
             planned -= amount * is_queued
     wanted = granted + sum(unit.vector[0] * unit.wanted for unit in scheduler.inspect().list_waiting())

@@ -10,7 +10,7 @@ from feitian_sim.fuxi.trace_facts import Adjusted, MachineFree, UnitWaits
 
 
 def test_two_masters_that_adjust_at_one_instant_are_checked_separately():
-    handlers = WorkConserving().subscriptions()
+    handlers = WorkConserving().build_subscriptions()
 
     def adjust(epoch: int, machine: str, free: str, wanted: str) -> None:
         waits = UnitWaits("kv", 0, wanted, -1, "", "default", 1)

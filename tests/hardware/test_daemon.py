@@ -132,7 +132,7 @@ def test_a_dying_generators_finally_can_neither_schedule_nor_send_nor_use_the_ha
     sim.call_later(SECOND, daemon.kill)
     sim.run_until(20 * SECOND)
     assert reached == ["finally"]
-    assert machine.disks[0].journal("log").records() == []
+    assert machine.disks[0].journal("log").list_records() == []
 
 
 def iter_append(sim: Simulation, reached: list[str]) -> Generator[Any, Any, None]:
@@ -190,7 +190,7 @@ def test_a_process_runs_its_release_until_it_is_restarted(sim: Simulation, machi
     ticker.daemon.release = old
     ticker.daemon.start()
     ticker.daemon.release = new
-    part = ticker.daemon.owner.part("a part")
+    part = ticker.daemon.owner.create_part("a part")
     assert (ticker.daemon.running, machine.release_of(part)) == (old, old)
     assert ticker.daemon.memory_bytes == 50_000_000 + 1000
     ticker.daemon.kill()

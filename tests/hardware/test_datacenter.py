@@ -101,4 +101,4 @@ def test_the_traffic_probe_publishes_one_sample_per_class(sim: Simulation, datac
     sim.facts.subscribe("hardware.traffic", lambda _, item: seen.append(item.link_class))
     for probe in sim.probes:
         probe()
-    assert seen == sorted(datacenter.network.traffic())
+    assert seen == sorted(datacenter.network.sum_traffic_bytes())

@@ -50,7 +50,7 @@ def test_machines_are_built_of_their_own_parts() -> None:
     assert (old.kind, old.cpu.cores, old.disks[0].capacity_bytes) == ("old", 24, 4 * TB)
     assert (new.kind, new.cpu.cores, new.disks[0].capacity_bytes) == ("new", 64, 12 * TB)
     links = datacenter.network.links
-    speeds = {name: links.nominal_bytes_per_s(links.names.index(f"{name}/up")) * 8 / 1e9
+    speeds = {name: links.get_nominal_bytes_per_s(links.names.index(f"{name}/up")) * 8 / 1e9
               for name in ("r1/m4/nic", "r2/m0/nic", "r1/uplink", "r2/uplink")}  # fmt: skip
     assert speeds == {"r1/m4/nic": 10, "r2/m0/nic": 25, "r1/uplink": 25, "r2/uplink": 62.5}
 

@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.hardware.metrics import METRICS, disk_use
+from feitian_sim.hardware.metrics import METRICS, measure_disk_use
 from feitian_sim.kernel.measures.metric import Tables, measure
 
 
@@ -91,5 +91,5 @@ def test_a_kind_whose_machines_have_left_has_no_disk_use(sampled: list[str]) -> 
     }
     columns = {kind: {name: np.array(values) for name, values in table.items()} for kind, table in facts.items()}
     tables = Tables(lambda kind: columns.get(kind, {}), duration_s=100.0, warmup_s=0.0)
-    assert disk_use(tables.of_machines(["a"])) == [0.5]
-    assert disk_use(tables.of_machines(["b"])) is None
+    assert measure_disk_use(tables.select_machines(["a"])) == [0.5]
+    assert measure_disk_use(tables.select_machines(["b"])) is None

@@ -10,9 +10,9 @@ import pytest
 
 from feitian_sim.api import functions as api
 from feitian_sim.api.results import Results
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import candidates
+from feitian_sim.faults.targets import list_candidates
 from feitian_sim.hardware.datacenter import DataCenter
 from feitian_sim.kernel import MICROSECOND, MILLISECOND, SECOND, ScenarioError, Simulation
 from feitian_sim.scenario.load import Loaded, load_text
@@ -97,7 +97,9 @@ def test_a_contradictory_list_is_rejected(tmp_path, rows, cluster, phrase):
     ],
 )
 def test_targets_know_zones_and_own_names(tmp_path, unit, target, names):
-    assert candidates(Target.model_validate(target), unit, places(loaded(tmp_path).scenario.cluster, {})) == names
+    assert (
+        list_candidates(Target.model_validate(target), unit, build_places(loaded(tmp_path).scenario.cluster, {})) == names
+    )
 
 
 @pytest.mark.parametrize(
@@ -125,7 +127,7 @@ def test_messages_and_flows_pay_the_latency_and_bandwidth_between_their_zones(tm
     near_ns = 30 * MICROSECOND
     added_ms = {"B/d1": 0, "clients/m0": 0, "C/h4": 1, "clients/m1": 1, "clients/m2": 10}
     for name, latency_ms in added_ms.items():
-        assert network.message_latency_ns(source, center.machine(name), 0) == near_ns + latency_ms * MILLISECOND
+        assert network.compute_message_latency_ns(source, center.machine(name), 0) == near_ns + latency_ms * MILLISECOND
     ends = []
     for name in ("A/h1", "B/d1"):
         network.transfer(

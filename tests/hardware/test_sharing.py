@@ -228,7 +228,7 @@ def test_messages_wait_on_average_for_half_a_piece_of_each_transfer(sim: Simulat
     center = datacenter(sim)
     network, (source, target, other) = center.network, center.machines
     third = center.client_machines[0]
-    idle_ns = network.message_latency_ns(source, target, 1 * KB)
+    idle_ns = network.compute_message_latency_ns(source, target, 1 * KB)
     ended: dict[str, Any] = {"on_done": pytest.fail, "on_fail": pytest.fail}
     network.transfer(source, target, 1000 * GB, **ended)
     sim.call_at(SECOND // 7, partial(network.transfer, third, other, 1000 * GB, cap_bps=500 * 10**6, **ended))
@@ -293,7 +293,9 @@ def test_a_transfer_smaller_than_a_piece_holds_a_nic_only_until_it_ends(sim: Sim
     network.transfer(source, target, 10 * KB, on_done=lambda _: None, on_fail=pytest.fail)
     sim.call_at(20 * MICROSECOND, network.send, source, other, 100, None, lambda: arrivals.append(sim.now))
     sim.run(until=SECOND)
-    assert arrivals == [pytest.approx(80 * MICROSECOND + network.message_latency_ns(source, other, 100), abs=1000)]
+    assert arrivals == [
+        pytest.approx(80 * MICROSECOND + network.compute_message_latency_ns(source, other, 100), abs=1000)
+    ]
 
 
 @pytest.mark.slow
@@ -339,4 +341,4 @@ def test_requests_and_short_transfers_together_fit_an_ssd(sim: Simulation, reade
         repeat(1000 * KB, 0)
     repeat(1100 * KB, pause_ms * MILLISECOND)
     sim.run(until=3 * SECOND)
-    assert disk.network.traffic()["disk-read"] == pytest.approx(300 * MB, rel=0.02)
+    assert disk.network.sum_traffic_bytes()["disk-read"] == pytest.approx(300 * MB, rel=0.02)

@@ -55,8 +55,8 @@ def vary_in_every_way(base: Path, key: str, value: Any) -> list[Scenario]:
     """An axis, on the command line or under ``sweep``, becomes an override."""
     unchanged, changed = load(base, lint=False), load(base, [f"{key}={value}"], lint=False)
     stored, stored_base = base.with_name("stored.yaml"), base.with_name("stored-base.yaml")
-    stored.write_text(changed.resolved_yaml())
-    stored_base.write_text(unchanged.resolved_yaml())
+    stored.write_text(changed.format_resolved_yaml())
+    stored_base.write_text(unchanged.format_resolved_yaml())
     return [
         changed.scenario,
         load(write_layer(base, nest(key, value)), lint=False).scenario,
@@ -64,7 +64,7 @@ def vary_in_every_way(base: Path, key: str, value: Any) -> list[Scenario]:
         with_settings(unchanged, [(key, value)]),
         load(stored, lint=False).scenario,
         load(stored_base, [f"{key}={value}"], lint=False).scenario,
-        load(stored_base, compute_overrides(unchanged.resolved_data(), changed.scenario), lint=False).scenario,
+        load(stored_base, compute_overrides(unchanged.dump_resolved_data(), changed.scenario), lint=False).scenario,
     ]
 
 

@@ -34,7 +34,7 @@ def test_a_sample_spends_one_draw(config):
     stream = Simulation(seed=1).stream("x")
     distribution = TIMES.validate_python(config)
     distribution.sample(stream)
-    distribution.samples(stream, 10)
+    distribution.draw_samples(stream, 10)
     assert stream.count == 11
 
 

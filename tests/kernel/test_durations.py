@@ -17,9 +17,9 @@ from feitian_sim.kernel.measures.metric import (
     Durations,
     Metric,
     Tables,
-    failovers,
+    get_upper_bound,
     measure,
-    upper_bound,
+    measure_failovers,
 )
 
 TIMES = st.lists(st.integers(1, 50), max_size=30).map(lambda values: np.array(values, dtype=np.float64))
@@ -29,16 +29,16 @@ def test_without_anything_open_the_statistics_are_those_of_numpy():
     values = np.random.default_rng(1).exponential(size=101)
     found = Durations(values)
     assert found.quantile(0.95) == np.percentile(values, 95)
-    assert (found.mean(), found.longest()) == (np.mean(values), np.max(values))
+    assert (found.mean(), found.compute_max()) == (np.mean(values), np.max(values))
     assert not any(isinstance(statistic(found), AtLeast) for statistic in STATISTICS.values())
 
 
 def test_what_was_to_end_makes_lower_bounds_of_what_it_could_raise():
     found = Durations(np.arange(1.0, 101.0), np.array([10.0]))
     # One more value above them all moves the median by one place and the maximum to anywhere.
-    assert (found.quantile(0.5), upper_bound(found.quantile(0.5))) == (50.0, 51.0)
-    assert (found.longest(), upper_bound(found.longest())) == (100.0, math.inf)
-    assert upper_bound(found.mean()) == math.inf
+    assert (found.quantile(0.5), get_upper_bound(found.quantile(0.5))) == (50.0, 51.0)
+    assert (found.compute_max(), get_upper_bound(found.compute_max())) == (100.0, math.inf)
+    assert get_upper_bound(found.mean()) == math.inf
 
 
 @pytest.mark.slow
@@ -50,7 +50,7 @@ def test_no_end_that_is_still_to_come_leaves_the_bounds(ended: np.ndarray, still
     for later in (0.0, 1.0, 1000.0):
         truth = np.quantile(np.concatenate([ended, still + later]), share)
         assert found <= truth + 1e-9
-        assert truth <= upper_bound(found) + 1e-9
+        assert truth <= get_upper_bound(found) + 1e-9
 
 
 def test_operations_of_a_load_that_continues_are_censored_as_kaplan_and_meier_have_it():
@@ -70,8 +70,8 @@ def test_requests_in_flight_move_nothing_until_they_have_lasted_longer_than_all_
     short = Durations(usual, recurring=np.full(4, 0.001))
     assert not any(isinstance(statistic(short), AtLeast) for statistic in STATISTICS.values())
     hanging = Durations(usual, recurring=np.full(4, 120.0))
-    assert isinstance(hanging.longest(), AtLeast)
-    assert hanging.longest() == 120.0
+    assert isinstance(hanging.compute_max(), AtLeast)
+    assert hanging.compute_max() == 120.0
     assert hanging.quantile(0.5) == 0.01
 
 
@@ -99,15 +99,15 @@ UNFINISHED = {
 
 def test_the_open_ones_are_found_by_kind_operation_and_load():
     tables = _tables(run__unfinished=UNFINISHED, run__load_complete={"load": ["complete"]})
-    reads = tables.durations(np.array([1.0]), "x.done", "read")
+    reads = tables.collect_durations(np.array([1.0]), "x.done", "read")
     assert reads is not None
     assert np.repeat(reads.open, reads.open_weights).tolist() == [30.0, 30.0]
     assert reads.recurring.tolist() == [10.0]
-    everything = tables.durations(None, "x.done")
+    everything = tables.collect_durations(None, "x.done")
     assert everything is not None
     # Where none has ended, nothing says that those of a load that continues will.
     assert sorted(np.repeat(everything.open, everything.open_weights)) == [10.0, 30.0, 30.0, 60.0]
-    assert tables.durations(None, "z.done") is None
+    assert tables.collect_durations(None, "z.done") is None
 
 
 def test_the_number_of_open_ones_is_a_statistic_of_durations_alone():
@@ -116,7 +116,7 @@ def test_the_number_of_open_ones_is_a_statistic_of_durations_alone():
         "x.lasted_s",
         "s",
         "d",
-        lambda tables: tables.durations(None, "x.done"),
+        lambda tables: tables.collect_durations(None, "x.done"),
         statistics=True,
         label="x",
         category="level",
@@ -130,7 +130,7 @@ def test_the_number_of_open_ones_is_a_statistic_of_durations_alone():
 def test_a_leader_that_nobody_follows_is_a_failover_until_the_end():
     # The second leader stops before it serves; the first notices late that it has been followed.
     stopped = {"time_s": [10.0, 12.0, 25.0, 60.0], "epoch": [1, 2, 1, 3]}
-    found = failovers(
+    found = measure_failovers(
         "x.stopped", "x.ready", _tables(x__stopped=stopped, x__ready={"time_s": [1.0, 20.0], "epoch": [1, 3]})
     )
     assert found is not None

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.event_queue import EventQueue, key_at, time_of
+from feitian_sim.kernel.event_queue import EventQueue, decode_time_ns, encode_key
 
 DELAY = st.one_of(st.integers(0, 5), st.integers(0, 3_000_000), st.sampled_from([0, 10**6, 10**9, 10**12, 4 * 10**17]))
 STEP = st.one_of(
@@ -102,12 +102,12 @@ def test_entries_come_out_by_time_priority_and_insertion(entries, shift, every):
         key, number, _ = queue.ready.pop()
         first = min(waiting)
         waiting.remove(first)
-        assert (time_of(key), number) == (first[0], first[2])
+        assert (decode_time_ns(key), number) == (first[0], first[2])
         return first[0]
 
     for number, (delay, priority, pop) in enumerate(entries):
         waiting.append((now + delay, priority, number))
-        queue.push((key_at(now + delay, priority), number, ()))
+        queue.push((encode_key(now + delay, priority), number, ()))
         if pop and (queue.ready or queue.refill()):
             now = take()
         if number % every == 0:
@@ -154,11 +154,11 @@ def test_a_long_list_is_cut_back_although_many_wait():
     # As after a time of few events: wide buckets (of two seconds), into which all that wait have just been moved.
     queue.shift, queue._unpaid = 34, 50_000
     for number in range(50_000):
-        queue.push((key_at(10**12 + number, 1), number, ()))
-    queue.push((key_at(1, 1), "first", ()))
+        queue.push((encode_key(10**12 + number, 1), number, ()))
+    queue.push((encode_key(1, 1), "first", ()))
     assert queue.refill()
     for number in range(20_000):
-        queue.push((key_at(2 + number * 10**4, 1), number, ()))
+        queue.push((encode_key(2 + number * 10**4, 1), number, ()))
     assert len(queue.ready) > 20_000
     checks = 0
     while len(queue.ready) > 4096:
@@ -213,7 +213,7 @@ def test_cancelled_timers_are_forgotten():
         left[0] -= 1
         if not left[0] % 100:
             maximum[0] = max(maximum[0], len(sim._events))
-        sim.timer(10**12, print, "a deadline that is always cancelled").cancel()
+        sim.start_timer(10**12, print, "a deadline that is always cancelled").cancel()
         if left[0]:
             sim.call_later(10, request)
 

@@ -79,7 +79,7 @@ def test_tables_are_typed_and_survive_parquet(tmp_path: Path):
     sim.call_at(1_500_000_000, sim.emit, Moved("a", 7, 500_000_000))
     sim.call_at(2_000_000_000, sim.emit, Moved("b", 8, 1_000_000_000))
     sim.run()
-    assert tables.kinds() == ("test.moved",)
+    assert tables.list_kinds() == ("test.moved",)
     (path,) = tables.write_parquet(tmp_path)
     columns = read_columns(path)
     assert list(columns) == ["time_s", "name", "size_bytes", "start_s"]
@@ -87,4 +87,4 @@ def test_tables_are_typed_and_survive_parquet(tmp_path: Path):
     assert columns["start_s"].tolist() == [0.5, 1.0]
     assert columns["size_bytes"].tolist() == [7, 8]
     assert columns["name"].tolist() == ["a", "b"]
-    assert tables.columns("test.unknown") == {}
+    assert tables.view_columns("test.unknown") == {}

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from feitian_sim.kernel.huge_pages import heap_ranges
+from feitian_sim.kernel.huge_pages import parse_heap_ranges
 
 MAPS = """\
 00400000-00800000 rw-p 00000000 fe:00 1234   /opt/my python/bin/python3
@@ -21,7 +21,7 @@ MAPS = """\
 
 
 def test_files_stacks_and_small_shared_or_reserved_ranges_are_left_alone():
-    assert heap_ranges(MAPS) == [(0x01000000, 4 << 20), (0x7F0000200000, 8 << 20)]
+    assert parse_heap_ranges(MAPS) == [(0x01000000, 4 << 20), (0x7F0000200000, 8 << 20)]
 
 
 COLLAPSE = """

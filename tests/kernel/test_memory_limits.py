@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.kernel.memory_limits import memory_limits
+from feitian_sim.kernel.memory_limits import read_memory_limits
 
 V1 = "memory.limit_in_bytes"
 NO_V1_LIMIT = 9223372036854771712
@@ -30,7 +30,7 @@ def test_cgroup_limits(cgroups: str | None, files: dict[str, object], expected: 
     for path, value in (contents | ({tmp_path / "proc/self/cgroup": cgroups} if cgroups else {})).items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(f"{value}\n")
-    machine, *shared = (limit for limit in memory_limits(tmp_path) if not limit.is_per_process)
+    machine, *shared = (limit for limit in read_memory_limits(tmp_path) if not limit.is_per_process)
     assert machine.source == "this machine"
     assert [(limit.size_bytes, limit.source) for limit in shared] == [
         (1000, f"the container or cgroup ({mount / name})") for name in expected

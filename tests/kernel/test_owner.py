@@ -13,7 +13,7 @@ def test_a_dead_owner_calls_nothing(sim: Simulation):
     owner.call_later(10, log.append, "too late")
     sim.call_later(5, owner.kill)
     sim.run()
-    assert not owner.timer(1, log.append, "dead").active
+    assert not owner.start_timer(1, log.append, "dead").active
     sim.run()
     assert log == []
 
@@ -132,7 +132,7 @@ def test_exceptions_and_values_pass_through_an_owned_process(sim: Simulation):
 def test_a_part_of_a_process_lives_and_sleeps_with_it_and_may_end_before(sim: Simulation):
     log: list[str] = []
     whole = sim.owner("whole")
-    part, other = whole.part("part"), whole.part("other")
+    part, other = whole.create_part("part"), whole.create_part("other")
     for at, act in ((5, whole.pause), (15, whole.resume), (25, other.kill), (35, whole.kill)):
         sim.call_later(at, act)
     for at in (10, 20, 30, 40):
@@ -140,13 +140,13 @@ def test_a_part_of_a_process_lives_and_sleeps_with_it_and_may_end_before(sim: Si
             owner.call_later(at, lambda owner=owner: log.append(f"{sim.now} {owner.name}"))
     sim.run()
     assert log == ["15 whole", "15 part", "15 other", "20 whole", "20 part", "20 other", "30 whole", "30 part"]
-    assert not whole.part("late").alive
+    assert not whole.create_part("late").alive
 
 
 def test_a_part_that_is_paused_by_itself_sleeps_on_when_the_process_resumes(sim: Simulation):
     log: list[int] = []
     whole = sim.owner("whole")
-    part = whole.part("part")
+    part = whole.create_part("part")
     part.pause()
     part.run(lambda: log.append(sim.now))
     for at, act in ((5, whole.pause), (15, whole.resume), (25, part.resume)):
@@ -159,7 +159,7 @@ def test_a_part_that_starts_in_a_sleeping_process_sleeps(sim: Simulation):
     log: list[int] = []
     whole = sim.owner("whole")
     whole.pause()
-    whole.part("part").run(lambda: log.append(sim.now))
+    whole.create_part("part").run(lambda: log.append(sim.now))
     sim.call_later(7, whole.resume)
     sim.run()
     assert log == [7]

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import portable_math
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 VALUES = np.concatenate([10.0 ** np.linspace(-300, 300, 1201), np.linspace(0.5, 2.0, 501), 1 + 2.0 ** -np.arange(1, 52)])
 EXPONENTS = np.concatenate([np.linspace(-700, 709, 1201), np.linspace(-1, 1, 401), 2.0 ** -np.arange(1, 60)])
@@ -70,4 +70,4 @@ def test_out_of_range_is_rejected():
 
 
 def test_a_plain_sum_is_not_compensated():
-    assert plain_sum([1e16, 1.0, -1e16]) == 0.0
+    assert sum_sequentially([1e16, 1.0, -1e16]) == 0.0

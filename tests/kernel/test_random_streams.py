@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.random_streams import Stream, philox, stream_key
+from feitian_sim.kernel.random_streams import Stream, derive_stream_key, generate_philox
 
 
 @given(st.lists(st.integers(0, 40), max_size=12))
@@ -30,7 +30,7 @@ def test_another_stream_changes_no_ones_draws():
 
 def test_every_part_of_the_identity_counts():
     keys = {
-        stream_key(seed, run, name, entity, purpose)
+        derive_stream_key(seed, run, name, entity, purpose)
         for seed in (0, 1)
         for run in (0, 1)
         for name, entity, purpose in (("a", "b", ""), ("ab", "", ""), ("a", "", "b"), ("", "a", "b"), ("a:b", "", ""))
@@ -64,7 +64,7 @@ def philox_block(key: int, counter: int) -> list[int]:
 def test_numbers_are_those_of_the_published_generator_whatever_was_asked_before(requested: list[tuple[int, int, int]]):
     for key, first, count in requested:
         blocks = [number for counter in range(1, 14) for number in philox_block(key, counter)]
-        assert philox(key, first, count).tolist() == blocks[first : first + count]
+        assert generate_philox(key, first, count).tolist() == blocks[first : first + count]
 
 
 def test_draws_are_uniform_and_open():

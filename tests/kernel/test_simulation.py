@@ -77,7 +77,7 @@ def test_timers_run_in_the_order_of_simpy_timeouts(delays: list[int]):
 
 def test_a_cancelled_timer_never_calls(sim: Simulation):
     called: list[str] = []
-    timer = sim.timer(5, called.append, "cancelled")
+    timer = sim.start_timer(5, called.append, "cancelled")
     sim.call_later(3, timer.cancel)
     sim.call_later(9, called.append, "kept")
     sim.run()
@@ -129,7 +129,7 @@ def test_the_event_hash_sees_the_order_of_events():
         for name in order:
             sim.call_later(1, handlers[name], 0)
         sim.run()
-        return sim.event_digest()
+        return sim.compute_event_digest()
 
     assert digest(("a", "b")) == digest(("a", "b"))
     assert digest(("a", "b")) != digest(("b", "a"))

@@ -26,9 +26,9 @@ class Pair:
         self.kuafu = Kuafu(self.sim, self.datacenter, PlainGuard())
         self.server_machine = self.datacenter.machine("r1/m0")
         self.server_owner: Owner = self.sim.owner("server")
-        self.server = self.kuafu.endpoint(self.server_owner, self.server_machine, 7001, Name("server"))
+        self.server = self.kuafu.open_endpoint(self.server_owner, self.server_machine, 7001, Name("server"))
         self.caller_owner: Owner = self.sim.owner("caller")
-        self.caller: Endpoint = self.kuafu.endpoint(
+        self.caller: Endpoint = self.kuafu.open_endpoint(
             self.caller_owner, self.datacenter.machine("r0/m0"), 9001, Name("caller")
         )
         self.ends: list[tuple[int, Any]] = []
@@ -87,7 +87,7 @@ def test_calls_are_counted_by_subsystem_and_message_and_no_count_enters_the_dige
     pair.sim.run_until(10 * SECOND)
     for probe in pair.sim.final_probes:
         probe()
-    counted = tables.columns("kuafu.method")
+    counted = tables.view_columns("kuafu.method")
     assert dict(zip(counted["method"], counted["calls"], strict=True)) == {
         "pangu.Heartbeat": 1,
         "paxos.Heartbeat": 1,
@@ -101,7 +101,7 @@ def test_a_dying_process_answers_nothing_any_more(pair: Pair) -> None:
     owner = pair.sim.owner("leader")
     # As a server does whose term ends: it is called before the endpoint closes.
     owner.on_death(lambda: held[0].fail("not the leader"))
-    pair.kuafu.endpoint(owner, pair.server_machine, 7002, Name("leader")).serve(Ping, held.append, NEED)
+    pair.kuafu.open_endpoint(owner, pair.server_machine, 7002, Name("leader")).serve(Ping, held.append, NEED)
     pair.call(Ping(1), deadline_ns=100 * SECOND, address="tcp://r1/m0:7002")
     pair.sim.call_later(SECOND, owner.kill)
     pair.sim.run_until(200 * SECOND)
@@ -153,7 +153,7 @@ def _streaming(pair: Pair, megabytes: int) -> None:
             on_done=lambda _: call.reply(Pong(megabytes)),
             on_fail=lambda _, reason: call.fail(reason),
         )
-        call.streams(flow)
+        call.mark_streaming(flow)
 
     pair.server.serve(Ping, serve, NEED)
 
@@ -195,7 +195,7 @@ def test_a_dead_caller_receives_nothing(pair: Pair) -> None:
 
 def test_the_port_is_free_again_after_a_death(pair: Pair) -> None:
     pair.server_owner.kill()
-    again = pair.kuafu.endpoint(pair.sim.owner("server#2"), pair.server_machine, 7001, Name("server"))
+    again = pair.kuafu.open_endpoint(pair.sim.owner("server#2"), pair.server_machine, 7001, Name("server"))
     again.serve(Ping, _pong, NEED)
     pair.call(Ping(4))
     pair.sim.run_until(10 * SECOND)

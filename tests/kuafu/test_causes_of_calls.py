@@ -35,7 +35,7 @@ class Row:
         self.ends: list[tuple[Any, int]] = []
 
     def _server(self, number: int) -> Endpoint:
-        server = self.kuafu.endpoint(self.owners[number], self.machine(number), 7000, Name(f"server-{number}"))
+        server = self.kuafu.open_endpoint(self.owners[number], self.machine(number), 7000, Name(f"server-{number}"))
 
         def handle(call: IncomingCall) -> None:
             if number == 3:
@@ -68,7 +68,7 @@ class Row:
         self.sim.call_later(int(at_s * SECOND), inject)
 
     def chain(self, end: int = 0) -> list[Step]:
-        return list(CauseChains(self.causes, ()).back_from(self.ends[end][1], 10 * SECOND))
+        return list(CauseChains(self.causes, ()).trace_back(self.ends[end][1], 10 * SECOND))
 
 
 @pytest.fixture

@@ -139,13 +139,16 @@ def calls(folder, retry, **load):
 def test_each_run_gets_a_new_object_of_the_users_class(tmp_path):
     loaded = calls(tmp_path, {"policy": {"kind": "own.py:Quota", "calls": 3}})
     for _ in range(2):
-        assert list(build(loaded).run().tables.settled("kuafu.call")["error"]).count("") == 3
+        assert list(build(loaded).run().tables.select_after_warmup("kuafu.call")["error"]).count("") == 3
 
 
 def test_a_users_admission_policy_is_found_inside_a_list_of_loads(tmp_path):
     """Without a queue, a server that needs 1.5 s takes every other call."""
     loaded = calls(tmp_path, {"attempts": 1}, service="1500ms", admission={"policy": "own.py:NoQueue"})
-    assert [error == "" for error in build(loaded).run().tables.settled("kuafu.call")["error"]][:6] == [False, True] * 3
+    assert [error == "" for error in build(loaded).run().tables.select_after_warmup("kuafu.call")["error"]][:6] == [
+        False,
+        True,
+    ] * 3
 
 
 @pytest.mark.parametrize(
@@ -161,4 +164,4 @@ def test_an_attempt_that_times_out_runs_again_only_if_it_is_idempotent(tmp_path,
     """The second attempt of a call of 300 ms gets the first one's answer, or else queues behind it and times out too."""
     retry = {"attempt_timeout": "200ms", "attempts": 2, "backoff": "1ms"}
     ran = build(calls(tmp_path, retry, service="300ms", idempotent=idempotent)).run()
-    assert set(ran.tables.settled("kuafu.call")["error"]) == {error}
+    assert set(ran.tables.select_after_warmup("kuafu.call")["error"]) == {error}

@@ -178,7 +178,7 @@ def test_the_open_connections_are_those_of_all_proxies() -> None:
 def test_processes_that_know_each_other_need_no_handshake_and_heartbeats_keep_their_connection() -> None:
     harness = Harness(idle="5m")
     server, worker = harness.echo("r0/m0"), harness.process("r1/m0", 9000)
-    worker.know(server.address)
+    worker.preload_connection(server.address)
     worker.elide_heartbeats(server.address, 1)
     assert connections(harness) == 1
     harness.run(30 * 60)

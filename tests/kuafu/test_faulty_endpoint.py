@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.hardware import ClusterConfig, Daemon, DataCenter
 from feitian_sim.hardware.release import ORIGINAL, Release
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, Owner, Simulation
-from feitian_sim.kernel.versions import version_numbers
+from feitian_sim.kernel.versions import parse_version
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Kuafu, Need
 from feitian_sim.kuafu.facts import RequestAdmitted
 from tests.support.fake_guard import Name, PlainGuard
@@ -44,7 +44,7 @@ class Process:
 
     def _boot(self, owner: Owner) -> None:
         machine = self.daemon.machine
-        self.endpoint = self._harness.kuafu.endpoint(owner, machine, 7001, Name("server"))
+        self.endpoint = self._harness.kuafu.open_endpoint(owner, machine, 7001, Name("server"))
         self.endpoint.serve(Ping, self.answer, NEED)
         self.endpoint.subscribe(str, self.subscribe, NEED)
 
@@ -131,7 +131,7 @@ def test_a_canary_of_5_percent_that_fails_20_percent_fails_1_percent_of_all_call
     assert servers[7].served == calls - round(share * len(ends)), "a call that fails does nothing"
     for probe in harness.sim.final_probes:
         probe()
-    totals = harness.tables.columns("kuafu.release")
+    totals = harness.tables.view_columns("kuafu.release")
     assert [totals[name].tolist() for name in ("version", "calls", "failed")] == [["2"], [400], [round(share * 8000)]]
 
 
@@ -161,4 +161,4 @@ def test_faulty_endpoints_are_traced_as_others() -> None:
 
 
 def test_versions_are_compared_by_their_numbers() -> None:
-    assert sorted(("1.10", "1.9", "2", "1.9.1"), key=version_numbers) == ["1.9", "1.9.1", "1.10", "2"]
+    assert sorted(("1.10", "1.9", "2", "1.9.1"), key=parse_version) == ["1.9", "1.9.1", "1.10", "2"]

@@ -34,7 +34,7 @@ def find_reads(result: RunResult) -> LoadRequests:
 
 
 def list_times_s(result: RunResult, kind: str) -> list[float]:
-    return [time_s for time_s in result.tables.column(kind, "time_s").tolist() if time_s > 0]
+    return [time_s for time_s in result.tables.read_column(kind, "time_s").tolist() if time_s > 0]
 
 
 @pytest.mark.parametrize(

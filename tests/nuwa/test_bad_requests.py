@@ -27,7 +27,7 @@ def _harness(**nuwa: Any) -> tuple[Harness, NuwaClient]:
 
 def _errors(harness: Harness, owner: str = "bad") -> list[str]:
     """The errors that were counted of a client's operations."""
-    columns = harness.tables.columns("nuwa.operation")
+    columns = harness.tables.view_columns("nuwa.operation")
     return [error for name, error in zip(columns["owner"], columns["error"], strict=True) if name == owner and error]
 
 
@@ -114,7 +114,7 @@ def test_a_watch_on_what_does_not_exist_is_kept_and_one_with_a_bad_read_is_not(p
     assert harness.do(client.create, "/d/no", b"").ok
     harness.run(1)
     assert fired == ["/d/no"] * kept
-    assert list(harness.tables.columns("nuwa.watch_fired").get("path", ())) == ["/d/no"] * kept
+    assert list(harness.tables.view_columns("nuwa.watch_fired").get("path", ())) == ["/d/no"] * kept
 
 
 @pytest.mark.parametrize("operation", ["put", "read"])
@@ -123,7 +123,7 @@ def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -
     gone = harness.client("r1/m2", "gone")
     harness.owners["gone"].kill()
     harness.run(5)
-    (expired,) = harness.tables.columns("nuwa.session_expired")["session"]
+    (expired,) = harness.tables.view_columns("nuwa.session_expired")["session"]
     assert expired == gone.session
     # Somebody has kept the number, and uses it at a server that does not know him.
     owner = harness.sim.owner("late")
@@ -142,7 +142,7 @@ def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -
     assert over[0] - started_ns < 2 * SECOND
     assert harness.do(late.put, "/d/f", b"new").error == "session-expired"
     assert set(_errors(harness, "late")) == {"session-expired"}
-    lost = harness.tables.columns("nuwa.session_lost")
+    lost = harness.tables.view_columns("nuwa.session_lost")
     assert ("late", "expired") in set(zip(lost["owner"], lost["reason"], strict=True))
     _continues(harness)
 

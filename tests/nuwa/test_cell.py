@@ -92,7 +92,7 @@ def _expiry_time(elide: bool) -> int:
     harness.run(17.77)
     harness.owners["one"].kill()
     harness.run(10)
-    (expired,) = harness.tables.columns("nuwa.session_expired")["time_s"]
+    (expired,) = harness.tables.view_columns("nuwa.session_expired")["time_s"]
     return round(expired * 1e9)
 
 

@@ -10,7 +10,7 @@ from itertools import pairwise
 
 import pytest
 
-from feitian_sim.nuwa.election import Candidate, token_of
+from feitian_sim.nuwa.election import Candidate, compute_fencing_token
 from feitian_sim.nuwa.facts import Deposed, Elected
 from feitian_sim.nuwa.lock import Lock
 from feitian_sim.nuwa.pubsub import Publisher, Subscription
@@ -211,7 +211,7 @@ def test_n6_through_the_deaths_of_leaders_and_holders_there_is_one_holder_at_a_t
 
 def test_n6_tokens_grow_with_the_slot_and_in_one_slot_with_the_number() -> None:
     paths = [f"/l/candidate-{number:010d}" for number in (0, 1, 9_999_999_999)]
-    tokens = [token_of(zxid, path) for zxid in (1, 2, 3) for path in paths]
+    tokens = [compute_fencing_token(zxid, path) for zxid in (1, 2, 3) for path in paths]
     assert tokens == sorted(set(tokens))
 
 

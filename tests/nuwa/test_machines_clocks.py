@@ -19,7 +19,7 @@ def silence_ns(leader_rate_ppb: int) -> int:
     contact_ns = client.lease_until_ns - client.timeout_ns + client.ping_ns // 2
     harness.owners[client.name].kill()
     harness.run(20)
-    (expired_s,) = harness.tables.columns("nuwa.session_expired")["time_s"]
+    (expired_s,) = harness.tables.view_columns("nuwa.session_expired")["time_s"]
     return round(expired_s * 1e9) - contact_ns
 
 
@@ -62,7 +62,7 @@ def test_a_client_out_of_touch_gives_up_after_its_time_by_its_own_clock(rate_ppb
     for server in harness.cell.servers:
         server.machine.crash("test")
     harness.run(10)
-    contacted_ns = client.machine.clock.until(contact_ns)
+    contacted_ns = client.machine.clock.find_time_ns(contact_ns)
     assert contacted_ns is not None
     # A ping that was in flight may have been the last contact.
     min_ns = 3 * SECOND * TRUE_RATE_PPB // rate_ppb

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, get_upper_bound, measure
 from feitian_sim.nuwa.metrics import METRICS
 from feitian_sim.scenario import build, load
 from tests.support.nuwa.nuwa_harness import Harness
@@ -40,7 +40,7 @@ def test_the_silence_of_a_session_spans_a_failover(elide: bool) -> None:
     harness.owners[client.name].kill()
     harness.cell.daemons[harness.leader()].machine.crash("test")
     harness.run(20)
-    expired = harness.tables.columns("nuwa.session_expired")
+    expired = harness.tables.view_columns("nuwa.session_expired")
     (silent_s,) = expired["time_s"] - expired["last_heartbeat_s"]
     # The client pinged every second. The new leader has counted only the session's 3 s.
     assert 0 <= silent_s - (expired["time_s"][0] - killed_s) <= 1
@@ -73,7 +73,7 @@ def test_a_load_of_which_nothing_was_ever_answered_is_not_silent() -> None:
     assert values["nuwa.write_latency_s.max"] == 90
     assert (values["nuwa.write_latency_s.count"], values["nuwa.write_latency_s.open"]) == (0, 2)
     assert values["nuwa.writes_per_s"] == 0
-    assert (values["nuwa.write_pause_s"], upper_bound(values["nuwa.write_pause_s"])) == (90, np.inf)
+    assert (values["nuwa.write_pause_s"], get_upper_bound(values["nuwa.write_pause_s"])) == (90, np.inf)
     assert "nuwa.read_pause_s" not in values
 
 
@@ -89,7 +89,7 @@ def test_a_pause_lasts_from_the_first_request_and_to_the_end() -> None:
         measured(operations(*steady[:6]), (12.0,)),
     ):
         assert isinstance(failing["nuwa.write_pause_s"], AtLeast)
-        assert (failing["nuwa.write_pause_s"], upper_bound(failing["nuwa.write_pause_s"])) == (88, np.inf)
+        assert (failing["nuwa.write_pause_s"], get_upper_bound(failing["nuwa.write_pause_s"])) == (88, np.inf)
 
 
 def test_a_load_that_is_done_does_not_pause() -> None:
@@ -102,4 +102,4 @@ def test_the_last_write_of_a_load_may_still_make_the_longest_pause() -> None:
     pause_s = measured(operations(("put", 0.0, 1.0, ""), ("put", 2.0, 60.0, "")), (61.0,), complete=True)[
         "nuwa.write_pause_s"
     ]
-    assert (pause_s, upper_bound(pause_s)) == (58, np.inf)
+    assert (pause_s, get_upper_bound(pause_s)) == (58, np.inf)

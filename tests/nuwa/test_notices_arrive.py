@@ -27,7 +27,7 @@ class _Story:
         self._evaluate = NoticesArrive(config, tree, Recoverable())
 
     def notify(self, time_s: float, fact: Any) -> None:
-        subscribe = self._evaluate.subscriptions().get(fact.kind)
+        subscribe = self._evaluate.build_subscriptions().get(fact.kind)
         if subscribe is not None:
             subscribe(int(time_s * _S), fact)
 

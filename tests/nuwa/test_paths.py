@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import common_directory, failure_reason, is_directory, parent_of, toggle_slash
+from feitian_sim.nuwa.paths import explain_invalid_path, find_common_directory, get_parent, is_directory, toggle_slash
 from feitian_sim.nuwa.tree import Tree
 
 #: Each with a word of what is said of it.
@@ -36,7 +36,7 @@ def _tree() -> Tree:
 
 @pytest.mark.parametrize("path", ["/", "/a", "/a/", "/a/b", "/a/b/", "/a.b/..c", "/ä ö", "/.../a", "/-"])
 def test_n2_an_absolute_path_of_names_is_a_path(path: str) -> None:
-    assert failure_reason(path) == ""
+    assert explain_invalid_path(path) == ""
 
 
 @pytest.mark.parametrize(("path", "word"), BAD.items())
@@ -48,7 +48,7 @@ def test_n2_a_bad_path_is_rejected_with_what_is_wrong_by_every_operation(path: s
         tree.delete(Delete(path), 3),
         tree.get(path, 3),
         tree.stat(path, 3),
-        tree.names(path, 3),
+        tree.list_names(path, 3),
     ]
     for answer in answers:
         assert answer.error == "bad-path"
@@ -66,7 +66,7 @@ def test_n2_a_directory_ends_in_a_slash_and_a_file_does_not(path: str, directory
 
 def test_n2_the_root_is_there_can_be_listed_and_neither_made_nor_written_nor_removed() -> None:
     tree = Tree(value_limit=100)
-    assert tree.names("/", 1).value == ()
+    assert tree.list_names("/", 1).value == ()
     assert tree.stat("/", 1).value.children == 0
     assert tree.create(Create("/"), "me", 1, 1, 0).error == "bad-path"
     assert tree.put(Put("/", b""), 1, 0).error == "is-directory"
@@ -76,13 +76,13 @@ def test_n2_the_root_is_there_can_be_listed_and_neither_made_nor_written_nor_rem
 
 def test_n2_a_directory_has_names_and_no_value_and_a_file_a_value_and_no_names() -> None:
     tree = _tree()
-    assert tree.names("/d/", 3).value == ("f",)
+    assert tree.list_names("/d/", 3).value == ("f",)
     assert tree.get("/d/", 3).error == "is-directory"
     assert tree.put(Put("/d/", b"x"), 3, 0).error == "is-directory"
     assert tree.create(Create("/e/", b"x"), "me", 1, 3, 0).error == "is-directory"
     assert tree.create(Create("/e/", ephemeral=True), "me", 1, 3, 0).error == "is-directory"
     assert tree.get("/d/f", 3).value == b"x"
-    assert tree.names("/d/f", 3).error == "bad-request"
+    assert tree.list_names("/d/f", 3).error == "bad-request"
 
 
 def test_n2_a_file_and_a_directory_of_one_name_are_never_there_together() -> None:
@@ -108,8 +108,8 @@ def test_n2_what_stands_in_no_directory_is_not_made() -> None:
     ("path", "parent"), [("/a", "/"), ("/a/", "/"), ("/a/b", "/a/"), ("/a/b/", "/a/"), ("/a/b/c", "/a/b/")]
 )
 def test_n2_each_path_but_the_root_stands_in_a_directory(path: str, parent: str) -> None:
-    assert parent_of(path) == parent
-    assert parent_of(toggle_slash(path)) == parent
+    assert get_parent(path) == parent
+    assert get_parent(toggle_slash(path)) == parent
 
 
 def test_the_sibling_of_a_file_is_the_directory_of_its_name_and_the_other_way_about() -> None:
@@ -131,4 +131,4 @@ def test_the_sibling_of_a_file_is_the_directory_of_its_name_and_the_other_way_ab
     ],
 )
 def test_several_paths_stand_in_one_lowest_directory(paths: list[str], directory: str) -> None:
-    assert common_directory(paths) == directory
+    assert find_common_directory(paths) == directory

@@ -28,7 +28,7 @@ def test_a_deposed_leader_declares_no_session_of_its_successor_expired() -> None
     expiry = harness.cell.servers[harness.leader()].expiry
     assert expiry is not None
     # On resuming, the expiry timer runs before the heartbeat timer by which the leader learns that it is deposed.
-    harness.sim.run_until(expiry.next_due_ns() - MILLISECOND // 10)
+    harness.sim.run_until(expiry.find_next_due_ns() - MILLISECOND // 10)
     pause_leader(harness, 5)
     assert client.is_connected
     assert not expired

@@ -12,7 +12,7 @@ from feitian_sim.replog.facts import LeaderElected, ReadAllowed
 class _Story:
     def __init__(self) -> None:
         self.invariant = ReadsQueryTheNewestLeader()
-        self._receives = self.invariant.subscriptions()
+        self._receives = self.invariant.build_subscriptions()
 
     def elected(self, now_ns: int, member: int, ballot: int, group: str = "nuwa") -> None:
         self._receives["replog.leader_elected"](now_ns, LeaderElected(group, member, ballot))

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import noop
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.nuwa.client import NuwaClient
-from feitian_sim.nuwa.discovery import Registration, directory_of
+from feitian_sim.nuwa.discovery import Registration, format_service_directory
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.messages import Attach, Read, Reply, Write
 from feitian_sim.nuwa.pubsub import Subscription
@@ -160,7 +160,7 @@ def test_a_late_failure_does_not_end_a_newer_connection_to_the_same_server(monke
 def test_a_retried_withdrawal_does_not_delete_a_later_registration(monkeypatch: pytest.MonkeyPatch) -> None:
     harness = Harness()
     client = harness.client()
-    for path in ("/service/", directory_of("s")):
+    for path in ("/service/", format_service_directory("s")):
         harness.do(client.create, path, b"")
     registration = Registration(client, "s", "a", "tcp://r0/m2:1")
     registration.register()
@@ -171,7 +171,7 @@ def test_a_retried_withdrawal_does_not_delete_a_later_registration(monkeypatch: 
     held[0].reply(Reply(make_error(0, "no-leader"), 0))
     registration.register()
     harness.run(1)
-    assert harness.do(client.read, "names", directory_of("s"), fresh=True).value == ("a",)
+    assert harness.do(client.read, "names", format_service_directory("s"), fresh=True).value == ("a",)
 
 
 @pytest.mark.parametrize("seed", range(8))

@@ -69,7 +69,9 @@ def test_a_client_writes_on_while_a_server_is_replaced(leaving: int) -> None:
     go()
     harness.run(2)
     machine = harness.datacenter.client_machines[0]
-    endpoint = harness.kuafu.endpoint(harness.sim.owner("operator"), machine, 7004, harness.guard.operator())
+    endpoint = harness.kuafu.open_endpoint(
+        harness.sim.owner("operator"), machine, 7004, harness.guard.issue_for_operator()
+    )
     turns = [(lambda: leaving, harness.datacenter.machine("r4/m1"))]
     done = replace_in_turn(harness.sim, harness.cell, harness.cell.operator(endpoint), turns)
     harness.run(6)
@@ -89,7 +91,9 @@ def test_a_dead_server_is_replaced_and_a_cell_without_a_majority_waits_for_one()
     harness = Harness(servers=3, session="30s")
     client = harness.client(first=0)
     machine = harness.datacenter.client_machines[0]
-    endpoint = harness.kuafu.endpoint(harness.sim.owner("operator"), machine, 7004, harness.guard.operator())
+    endpoint = harness.kuafu.open_endpoint(
+        harness.sim.owner("operator"), machine, 7004, harness.guard.issue_for_operator()
+    )
     harness.cell.daemons[1].kill()
     turns = [(lambda: 1, harness.datacenter.machine("r4/m1"))]
     assert harness.do(client.create, "/a", b"").ok
@@ -97,7 +101,7 @@ def test_a_dead_server_is_replaced_and_a_cell_without_a_majority_waits_for_one()
     done = replace_in_turn(harness.sim, harness.cell, harness.cell.operator(endpoint), turns)
     harness.run(5)
     assert not done
-    (waiting,) = [entry for entry in harness.sim.unfinished.facts() if entry.ends_as == "nuwa.server_replaced"]
+    (waiting,) = [entry for entry in harness.sim.unfinished.list_facts() if entry.ends_as == "nuwa.server_replaced"]
     assert waiting.what == "the leader is looked for"
     harness.cell.daemons[2].start()
     harness.run(5)
@@ -111,8 +115,8 @@ def test_histories_stay_linearizable_while_leaders_are_replaced() -> None:
     platform = build(load_text(CHECKED.replace("SEED", "1")))
     cell = platform.cell(NuwaCell)
     machines = platform.datacenter
-    endpoint = platform.kuafu.endpoint(
-        platform.sim.owner("operator"), machines.client_machines[4], 7004, platform.identities.operator()
+    endpoint = platform.kuafu.open_endpoint(
+        platform.sim.owner("operator"), machines.client_machines[4], 7004, platform.identities.issue_for_operator()
     )
 
     def leader() -> int:
@@ -134,7 +138,9 @@ def test_histories_stay_linearizable_while_leaders_are_replaced() -> None:
 def test_only_an_operator_may_replace_a_server() -> None:
     platform = build(load_text(CHECKED.replace("SEED", "1")))
     cell, machine = platform.cell(NuwaCell), platform.datacenter.client_machines[4]
-    endpoint = platform.kuafu.endpoint(platform.sim.owner("ann"), machine, 7004, platform.identities.user("ann"))
+    endpoint = platform.kuafu.open_endpoint(
+        platform.sim.owner("ann"), machine, 7004, platform.identities.issue_for_user("ann")
+    )
     done: list[str] = []
     cell.create_replacement(platform.datacenter.machine("r4/m0")).start()
     cell.operator(endpoint).replace(cell.servers[0].address, cell.servers[3].address, done.append)

@@ -38,5 +38,5 @@ def test_sessions_expire_as_by_a_search_through_all(steps):
                 expiry.mark_alive(session, what == "elided")
                 pinging.update({session: what == "pinging"} if session in timeouts else {})
         due = {timeout: received[timeout] + timeouts[timeout] for timeout in timeouts if pinging[timeout]}
-        assert expiry.next_due_ns() == min(due.values(), default=None)
+        assert expiry.find_next_due_ns() == min(due.values(), default=None)
         assert expiry.pop_expired(now_ns) == [timeout for timeout in timeouts if due.get(timeout, now_ns + 1) <= now_ns]

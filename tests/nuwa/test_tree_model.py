@@ -221,9 +221,9 @@ class AgainstTheModel(RuleBasedStateMachine):
     def the_same_again(self) -> None:
         assert self.last is not None
         command, answer = self.last
-        before = copy.deepcopy(self.state.image()[0][1:])
+        before = copy.deepcopy(self.state.take_snapshot()[0][1:])
         assert self.log(command) == answer
-        assert self.state.image()[0][1:] == before
+        assert self.state.take_snapshot()[0][1:] == before
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), expired=flags)
@@ -243,16 +243,16 @@ class AgainstTheModel(RuleBasedStateMachine):
 
     @rule()
     def a_snapshot(self) -> None:
-        image, size_bytes = self.state.image()
+        image, size_bytes = self.state.take_snapshot()
         assert size_bytes > self.state.tree.size_bytes
         self.kept.append((image, copy.deepcopy(image), copy.deepcopy(self.model), list(self.over)))
 
     @rule()
     def another_server_continues_from_here(self) -> None:
-        image, size_bytes = self.state.image()
+        image, size_bytes = self.state.take_snapshot()
         other = NuwaState(LIMIT)
         other.restore(image)
-        assert other.image() == (image, size_bytes)
+        assert other.take_snapshot() == (image, size_bytes)
         self.state = other
 
     @precondition(lambda self: self.kept)
@@ -276,7 +276,7 @@ class AgainstTheModel(RuleBasedStateMachine):
     @invariant()
     def every_directory_lists_what_is_in_it(self) -> None:
         for path in self.model.nodes:
-            answer = self.state.tree.names(path, self.slot)
+            answer = self.state.tree.list_names(path, self.slot)
             if path.endswith("/"):
                 assert list(answer.value) == self.model.names(path)
                 assert self.state.tree.stat(path, self.slot).value.children == len(answer.value)

@@ -8,7 +8,7 @@ from feitian_sim.nuwa.commands import Create, Delete, Put
 from feitian_sim.nuwa.messages import Fired
 from feitian_sim.nuwa.pubsub import Subscription
 from feitian_sim.nuwa.tree import Change, Tree
-from feitian_sim.nuwa.watches import Watch, WatchProgress, WatchTable, What, changes_below, has_changed
+from feitian_sim.nuwa.watches import Watch, WatchProgress, WatchTable, What, has_changed, list_changes_below
 from tests.support.nuwa.nuwa_harness import Harness
 
 
@@ -104,9 +104,9 @@ def test_who_comes_from_another_server_is_reported_at_once_of_what_is_newer_than
 def test_what_has_changed_below_a_directory_is_said_in_the_order_in_which_it_happened() -> None:
     tree, deleted = _tree()
     everything = [(1, "/d/", "changed"), (4, "/d/z", "changed"), (5, "/d/a", "deleted"), (6, "/e/", "changed")]
-    assert changes_below(tree, deleted, "/", 0) == everything
-    assert changes_below(tree, deleted, "/", 4) == everything[2:]
-    assert changes_below(tree, deleted, "/d/", 0) == everything[1:3]
+    assert list_changes_below(tree, deleted, "/", 0) == everything
+    assert list_changes_below(tree, deleted, "/", 4) == everything[2:]
+    assert list_changes_below(tree, deleted, "/d/", 0) == everything[1:3]
 
 
 def test_of_a_slot_that_is_said_again_only_what_was_not_received_is_new() -> None:

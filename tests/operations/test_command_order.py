@@ -36,7 +36,7 @@ ecs: {}
 
 def _operator(platform: Platform) -> Endpoint:
     machine, owner = platform.datacenter.client_machines[0], platform.sim.owner("operator")
-    return platform.kuafu.endpoint(owner, machine, 9_999, platform.identities.operator())
+    return platform.kuafu.open_endpoint(owner, machine, 9_999, platform.identities.issue_for_operator())
 
 
 def _fuxi() -> Platform:
@@ -100,7 +100,7 @@ def test_the_retry_of_a_drain_does_not_undo_a_later_return():
 def test_fuxi_ends_the_last_of_drain_return_drain_only_when_the_machine_is_drained():
     harness = _fuxi()
     harness.sim.run_until(5 * SECOND)
-    operator, drained, ended = harness.cell(FuxiCell).operator(_operator(harness)), [], []
+    operator, drained, ended = harness.cell(FuxiCell).create_operator(_operator(harness)), [], []
     harness.sim.facts.subscribe(MachineDrained, lambda *_: drained.append(len(operator._commands._commands)))
     operator.drain(["r1/m1"], lambda *_: None)
     operator.return_to_service(["r1/m1"], lambda *_: None)
@@ -141,7 +141,7 @@ def test_drain_and_add_leave_every_machine_in_service_with_or_without_a_router()
     platform.sim.facts.subscribe(MachineDrained, lambda _, fact: drained.append(fact.machine))
     platform.simulate()
     assert drained == [with_router, without]
-    assert with_router in platform.cell(AceCell)._names.candidates()
+    assert with_router in platform.cell(AceCell)._names.list_candidates()
 
 
 @pytest.mark.slow
@@ -169,7 +169,7 @@ def test_database_servers_restart_when_their_host_is_returned(after_ns: int, res
     operator = _operator(platform)
 
     def drain_and_return() -> None:
-        vacate, host = platform.context.vacating["rds.agent"], cell.primary_machine()
+        vacate, host = platform.context.vacating["rds.agent"], cell.find_primary_machine()
         sim.facts.subscribe(MemberRecovered, lambda _, fact: recovered.append(fact.member))
         vacate(operator, host, False, noop)
         sim.call_later(after_ns, vacate, operator, host, True, noop)

@@ -7,16 +7,16 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.operations.config import MachineAdd, MachineDecommission, MachineDrain, Operation
-from feitian_sim.operations.rules import absent_at_start, plan_operations
+from feitian_sim.operations.rules import list_absent_at_start, plan_operations
 from feitian_sim.pangu.master.server import MASTER_PORT
 from feitian_sim.pangu.messages.master import ChangeMembership, MembershipChanged
 from feitian_sim.scenario import Loaded, ScenarioProblems, build, load_text
-from feitian_sim.scenario.roles import NUWA_ROLE, roles
+from feitian_sim.scenario.roles import NUWA_ROLE, assign_roles
 
 GROWTH = """\
 name: growth
@@ -41,8 +41,8 @@ def test_machines_of_one_kind_are_added_together() -> None:
     kinds = [{"name": "old", "racks": 3}, {"name": "new", "racks": 1, "per_rack": 2}]
     cluster = ClusterConfig.model_validate({"racks": 4, "machines_per_rack": 3, "machines": kinds})
     added = MachineAdd.model_validate({"kind": "machine-add", "at": "2m", "target": {"machine_kind": "new"}})
-    found = plan_operations([added], places(cluster, {}), {0: Simulation(seed=1).stream("operations")})
-    assert absent_at_start(found) == ("r3/m0", "r3/m1")
+    found = plan_operations([added], build_places(cluster, {}), {0: Simulation(seed=1).stream("operations")})
+    assert list_absent_at_start(found) == ("r3/m0", "r3/m1")
 
 
 def growth(rebalance: str = "{kind: threshold, threshold: 5%}", **options: Any) -> Loaded:
@@ -66,14 +66,14 @@ def test_p6_machines_join_and_leave_as_the_scenario_says() -> None:
     # Neither what was not there yet nor what was taken away counts as a failure.
     assert ran.metrics["hardware.machine_crashes_count"] == 0
     assert ran.metrics["pangu.servers_dead_count"] == 0
-    on = ran.facts.columns("hardware.machine_switched_on")
+    on = ran.facts.view_columns("hardware.machine_switched_on")
     assert sorted(on["machine"]) == [f"r{rack}/m2" for rack in range(4)]
     # As soon as the master has answered.
     assert on["time_s"] == pytest.approx([120.0] * 4, abs=0.1)
-    (first, *_, last) = ran.facts.columns("hardware.machine_switched_off")["time_s"]
+    (first, *_, last) = ran.facts.view_columns("hardware.machine_switched_off")["time_s"]
     assert first == 0
     assert last > 300
-    ordered = ran.facts.columns("operations.requested")
+    ordered = ran.facts.view_columns("operations.requested")
     assert list(ordered["operation"]) == ["o0-machine-add"] * 4 + ["o1-machine-decommission"]
     assert ran.digest == build(growth()).run().digest
 
@@ -81,17 +81,21 @@ def test_p6_machines_join_and_leave_as_the_scenario_says() -> None:
 def test_p6_nobody_but_the_operator_may_say_which_servers_there_are() -> None:
     platform = build(growth())
     identities, machine = platform.identities, platform.datacenter.client_machines[1]
-    credentials = (identities.user("ann"), identities.module("pangu.chunkserver", "r1/m1"), identities.operator())
+    credentials = (
+        identities.issue_for_user("ann"),
+        identities.issue_for_module("pangu.chunkserver", "r1/m1"),
+        identities.issue_for_operator(),
+    )
     ends: list[Any] = []
     for port, credential in enumerate(credentials, 50_000):
-        endpoint = platform.kuafu.endpoint(platform.sim.owner(f"caller {port}"), machine, port, credential)
+        endpoint = platform.kuafu.open_endpoint(platform.sim.owner(f"caller {port}"), machine, port, credential)
         order = ChangeMembership((4,), "drain", str(port))
         endpoint.call(f"tcp://r0/m0:{MASTER_PORT}", order, SECOND, ends.append, ends.append)
         platform.sim.run_until(platform.sim.now + SECOND)
     assert [end.kind for end in ends[:2]] == ["denied", "denied"]
     assert ends[2] == MembershipChanged()
     assert platform.facts is not None
-    assert list(platform.facts.columns("pangu.drain_started")["server"]) == ["r1/m1"]
+    assert list(platform.facts.view_columns("pangu.drain_started")["server"]) == ["r1/m1"]
 
 
 @pytest.mark.slow
@@ -113,9 +117,9 @@ def test_a_machine_is_absent_when_its_first_order_is_to_be_added() -> None:
         operation(MachineAdd, "3m", "r1/m0"),
     ]
     stream = Simulation(seed=1).stream("operations")
-    found = plan_operations(listed, places(CLUSTER, {}), dict.fromkeys(range(len(listed)), stream))
+    found = plan_operations(listed, build_places(CLUSTER, {}), dict.fromkeys(range(len(listed)), stream))
     assert [order.action for order in found] == ["add", "drain", "add", "decommission"]
-    assert absent_at_start(found) == ("r0/m2",)
+    assert list_absent_at_start(found) == ("r0/m2",)
 
 
 @pytest.mark.parametrize(
@@ -238,7 +242,7 @@ def test_p6_a_rebalancer_of_one_s_own(tmp_path: Path) -> None:
     text = GROWTH.replace("REBALANCE", "{kind: 'mine.py:Once', chunk: 7}").partition("operations:")[0]
     (tmp_path / "s.yaml").write_text(text)
     ran = build(load_text(text, base_dir=tmp_path)).run()
-    assert set(ran.facts.columns("pangu.move")["chunk"]) == {7}
+    assert set(ran.facts.view_columns("pangu.move")["chunk"]) == {7}
 
 
 @pytest.mark.parametrize("target", ["{machine: 'r*/m1'}", "{machine: 'r*/m1', mode: fixed, value: 2}"])
@@ -247,7 +251,7 @@ def test_no_server_of_nuwa_is_on_a_machine_that_is_added_later(target: str) -> N
     text = GROWTH.replace("REBALANCE", "none").partition("operations:")[0]
     text += f"operations:\n  - {{kind: machine-add, at: 1m, target: {target}}}\n"
     loaded = load_text(text)
-    machines = roles(loaded.scenario)[NUWA_ROLE]
+    machines = assign_roles(loaded.scenario)[NUWA_ROLE]
     assert len(machines) == 5
     assert not [name for name in machines if name.endswith("/m1")]
     nuwa = build(loaded).cell(NuwaCell)

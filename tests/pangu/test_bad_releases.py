@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.release import Release
 from feitian_sim.pangu.content.blocks import Block
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.messages.blocks import BlocksRead
 from tests.support.pangu.cell_harness import MIB, CellHarness
 
@@ -64,6 +64,6 @@ def test_masters_that_fail_a_share_of_their_calls_are_retried():
 
 def test_damaged_blocks_do_not_match_their_checksums():
     extents = [Extent("client", number, 0, 4096, b"x") for number in range(4)]
-    blocks = tuple((place, Block(extent, checksum((extent,)))) for place, extent in enumerate(extents))
+    blocks = tuple((place, Block(extent, compute_checksum((extent,)))) for place, extent in enumerate(extents))
     damaged = BlocksRead(blocks, 4 * 4096).with_flipped_bits(0.6)
     assert [block.is_sound for _, block in damaged.blocks] == [True, True, False, True]

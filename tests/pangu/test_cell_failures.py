@@ -65,7 +65,7 @@ def test_a_replica_that_missed_the_end_of_its_chunk_but_no_byte_of_it_is_good_wh
     harness.do(client.create("/log"))
     harness.do(client.append("/log", MIB))
     (chunk,) = harness.chunks("/log")
-    victim = next(server for server in harness.core.context.locations.servers(chunk)[1:] if server > 1)
+    victim = next(server for server in harness.core.context.locations.list_servers(chunk)[1:] if server > 1)
     harness.machine(victim).crash("a test")
     harness.do(client.append("/log", MIB))
     harness.machine(victim).restart()

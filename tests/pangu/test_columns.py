@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from feitian_sim.pangu.columns import compact, constant, grow_column, pick_rows, write_value
+from feitian_sim.pangu.columns import compact, create_constant, grow_column, pick_rows, write_value
 
 VALUE = st.sampled_from([0, 1, 127, 128, 40_000, 1 << 31, 1 << 40])
 GROW = st.tuples(st.just("grow"), st.just(0), st.just(0))
@@ -33,7 +33,7 @@ def test_a_compact_column_holds_what_a_plain_one_does(values, steps):
 
 
 def test_equal_values_take_the_space_of_one():
-    column = constant(1, 10**9, np.int8)
+    column = create_constant(1, 10**9, np.int8)
     assert (len(column), int(column[10**9 - 1]), column.strides) == (10**9, 1, (0,))
     assert compact(np.full(9, 300)).strides == (0,)
     assert compact(np.arange(300)).dtype == np.int16

@@ -99,7 +99,7 @@ def test_the_utilisation_of_a_repair_names_the_commits(model: str, settings: tup
         assert "pangu.commit_seeks" not in list_shown_keys(result, "repair")
         return
     assert usages["commits"].mean_ratio == pytest.approx(16 / 17, abs=0.02)
-    assert result.tables.last("pangu.commit_time", "mean_ratio") == pytest.approx(16 / 17 / 3, abs=0.01)
+    assert result.tables.find_last("pangu.commit_time", "mean_ratio") == pytest.approx(16 / 17 / 3, abs=0.01)
     assert "pangu.commit_seeks = 2" in format_utilisation(result)
 
 

@@ -114,7 +114,7 @@ def test_one_full_disk_can_stop_all_writes(model: str, stops: bool):
         "load=[{kind: write, file_size: 1MiB, start: 90s, limit: 10, arrival: {kind: poisson, rate: 2/s}}]",
     )
     result = run(model, "rack-spread", DISK_FAILS, *settings)
-    assert result.tables.last("pangu.survival", "chunks") == (96 if stops else 106)
+    assert result.tables.find_last("pangu.survival", "chunks") == (96 if stops else 106)
 
 
 @pytest.mark.slow

@@ -6,10 +6,10 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, place_checked
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.placement.spread import under_rule
+from feitian_sim.pangu.placement.spread import constrain_policy
 from feitian_sim.scenario import build, load_text
 from feitian_sim.testing.placement import cluster
 from tests.support.health import list_unhealthy
@@ -46,9 +46,9 @@ def findings(model, *settings):
 @pytest.mark.parametrize("kind", POLICIES)
 @pytest.mark.parametrize("has_rule", [False, True])
 def test_a_failed_placement_names_its_cause(kind, has_rule):
-    policy, view, stream = placement_from(kind), cluster([3] * 3), Simulation(1).stream("test")
+    policy, view, stream = create_placement_policy(kind), cluster([3] * 3), Simulation(1).stream("test")
     if has_rule and not policy.keeps_no_rule:
-        policy = under_rule(policy, SpreadRule(rack=1), is_code=True)
+        policy = constrain_policy(policy, SpreadRule(rack=1), is_code=True)
     policy.prepare(view, 3, stream)
     view.used_bytes[2:] = view.capacity_bytes[2:]
     with pytest.raises(PlacementImpossible, match=f"^{DISKS_FULL}: 7 of 9 servers"):
@@ -61,7 +61,7 @@ def test_a_failed_placement_names_its_cause(kind, has_rule):
 
 
 def accepts(kind, scheme):
-    policy = placement_from(kind)
+    policy = create_placement_policy(kind)
     return not ((scheme == SCHEMES[1] and policy.keeps_no_rule) or (scheme == SCHEMES[2] and policy.rejection_reason(3)))
 
 

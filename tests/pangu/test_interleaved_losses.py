@@ -7,7 +7,7 @@ import math
 import numpy as np
 import pytest
 
-from feitian_sim.pangu.redundancy import ErasureCode, Redundancy, redundancy_from
+from feitian_sim.pangu.redundancy import ErasureCode, Redundancy, parse_redundancy
 from feitian_sim.pangu.redundancy.reed_solomon import puncture
 from feitian_sim.scenario import build, load_text
 
@@ -43,7 +43,7 @@ def test_a_burst_of_the_survey_loses_all_chunks():
     assert measure(*settings, CONTIGUOUS)["pangu.burst_lost_chunks"] == pytest.approx(800 * 4 / 11)
 
 
-@pytest.mark.parametrize("code", [redundancy_from("rs-4-2"), redundancy_from("lrc-4-2-1"), ErasureCode(3, 2)])
+@pytest.mark.parametrize("code", [parse_redundancy("rs-4-2"), parse_redundancy("lrc-4-2-1"), ErasureCode(3, 2)])
 def test_all_counts_of_a_code_agree(code: Redundancy):
     masks = np.arange(1 << code.width)
     for scheme in (code, code.interleaved):
@@ -51,12 +51,14 @@ def test_all_counts_of_a_code_agree(code: Redundancy):
         assert scheme.count_lost(masks).tolist() == lost.tolist()
         for count in range(scheme.fewest_fatal, scheme.width + 1):
             mean = lost[(np.bitwise_count(masks) == count) & (lost > 0)].mean()
-            assert scheme.mean_chunks_lost(count) == pytest.approx(mean)
-    assert lost.tolist() == (code.data_count * code.fatal(masks)).tolist()
+            assert scheme.compute_mean_chunks_lost(count) == pytest.approx(mean)
+    assert lost.tolist() == (code.data_count * code.mask_fatal(masks)).tolist()
     assert code.interleaved.name == code.name
 
 
 def test_interleaving_costs_nines_also_beside_missing_pieces():
-    code = redundancy_from("rs-8-3")
-    assert math.log10(code.interleaved.mean_chunks_lost(4) / code.mean_chunks_lost(4)) == pytest.approx(0.44, abs=0.005)
-    assert puncture(code.interleaved, missing=1, fatal=4).mean_chunks_lost(3) == 8
+    code = parse_redundancy("rs-8-3")
+    assert math.log10(code.interleaved.compute_mean_chunks_lost(4) / code.compute_mean_chunks_lost(4)) == pytest.approx(
+        0.44, abs=0.005
+    )
+    assert puncture(code.interleaved, missing=1, fatal=4).compute_mean_chunks_lost(3) == 8

@@ -23,7 +23,7 @@ load:
 def test_other_settings_of_the_log_keep_its_device_and_the_resolved_scenario_keeps_the_choice():
     assert load_text(WRITES, overrides=["pangu.log.window=2"]).scenario.pangu.log.nvram
     shared = load_text(WRITES, overrides=["pangu.log.nvram=false"])
-    assert not load_text(shared.resolved_yaml()).scenario.pangu.log.nvram
+    assert not load_text(shared.format_resolved_yaml()).scenario.pangu.log.nvram
 
 
 @pytest.mark.slow

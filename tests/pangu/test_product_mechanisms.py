@@ -46,7 +46,7 @@ def run(text: str, model: str, *settings: str):
 )
 def test_only_a_closed_connection_is_detected_at_once(model: str, settings: tuple[str, ...], min_s: float, max_s: float):
     """Ceph 16.2 took 1 s after a kill, and 22 to 26 s after a crash."""
-    (dead_s,) = run(CEPH, model, "duration=80s", *settings).tables.column("pangu.server_dead", "time_s")
+    (dead_s,) = run(CEPH, model, "duration=80s", *settings).tables.read_column("pangu.server_dead", "time_s")
     assert min_s <= dead_s - 30 <= max_s
 
 
@@ -99,7 +99,7 @@ def test_a_server_is_dead_only_at_a_scan_although_the_master_wakes_earlier(model
     crash = "{kind: machine-crash, at: 10s, duration: 1h, target: {machine: r0/m5}}"
     failure = "{kind: disk-fail, at: 140s, target: {disk: r0/m4/d0}}"
     settings = ("duration=160s", "pangu.heartbeat.timeout=130s", "pangu.repair.delay=5s", f"faults=[{crash}, {failure}]")
-    assert run(HDFS, model, *settings).tables.column("pangu.server_dead", "time_s").tolist() == pytest.approx([150])
+    assert run(HDFS, model, *settings).tables.read_column("pangu.server_dead", "time_s").tolist() == pytest.approx([150])
 
 
 @pytest.mark.slow

@@ -45,7 +45,7 @@ def test_the_batched_model_repairs_the_most_endangered_data_first(settings: tupl
 @pytest.mark.parametrize("settings", ORDERED.values(), ids=ORDERED)
 def test_the_explicit_model_repairs_the_most_endangered_data_first(settings: tuple[str, ...]) -> None:
     result = build(load_text(SCENARIO, overrides=(THREE_LOSSES, *settings, "pangu.model=explicit"))).run()
-    copies_left = result.tables.column("pangu.repair", "copies_left").tolist()
+    copies_left = result.tables.read_column("pangu.repair", "copies_left").tolist()
     assert set(copies_left) == {1, 2, 3}
     assert copies_left == sorted(copies_left)
 
@@ -71,6 +71,6 @@ def test_a_repair_stays_in_the_only_unused_domain_although_other_servers_have_sl
     overrides = "cluster.machines_per_rack=2", *settings, limits, LOSS.format("r0/m1"), "pangu.dataset.bytes=80MB"
     runs = BatchedRuns(load_text(SCENARIO, overrides=overrides))
     servers = runs.layout.server_of[runs.simulate(0, keep_table=True).disks]
-    assert (runs.layout.servers() == 1).sum() > 10
+    assert (runs.layout.build_server_table() == 1).sum() > 10
     assert (servers != 1).all()
     assert (np.sort(servers // 4, axis=1) == [0, 1, 2]).all()

@@ -19,7 +19,7 @@ def test_a_full_cluster_is_the_limit_and_gets_a_warning(model, disks):
     machine = {"disks": disks, "disk": {"capacity": f"{1000 // disks}MB"}}
     pangu = {"model": model, "dataset": {"bytes": "64MiB"}}
     ran = run([WRITES], pangu, cluster={**ONE_DISK, "machine": machine}, duration="60s")
-    assert ran.tables.column("pangu.cluster_full", "time_s") == pytest.approx([30], abs=4)
+    assert ran.tables.read_column("pangu.cluster_full", "time_s") == pytest.approx([30], abs=4)
     (warning,) = (warning for warning in ran.warnings if "filled up after" in warning)
     assert "3 of 3 chunk servers" in warning
     assert "cluster.machine.disk.capacity" in list_shown_keys(ran, "load")

@@ -30,7 +30,7 @@ def test_p1_a_large_dataset_is_placed_in_one_step_and_held_in_arrays():
     chunks = 40 * 1024 * GIB // config.chunk_size
     stores = [replicas.store for replicas in cell.local_replicas.values()]
     assert sum(len(store) for store in stores) == 3 * chunks
-    held = np.concatenate([store.rows()[0] for store in stores])
+    held = np.concatenate([store.list_dataset_rows()[0] for store in stores])
     assert (np.bincount(held, minlength=chunks) == 3).all()
     # No object for a chunk: it would take hundreds of bytes.
     assert not any(store._own for store in stores)

@@ -29,7 +29,7 @@ def test_a_member_catches_up_under_load(
     def image(self: Recorder) -> tuple[Any, int]:
         return tuple(self.commands), size_bytes if self.commands else 0
 
-    monkeypatch.setattr(Recorder, "image", image)
+    monkeypatch.setattr(Recorder, "take_snapshot", image)
     harness = Harness(3, config=ReplogConfig(snapshot_every=snapshot_every, nvram=nvram))
     installs: list[int] = []
     harness.sim.facts.subscribe(SnapshotSaved, lambda _, fact: installs.append(fact.index) if fact.installed else None)
@@ -44,4 +44,4 @@ def test_a_member_catches_up_under_load(
     assert harness.logs[2].applied >= harness.logs[0].applied - 1
     assert installs
     assert sum(index > 151 for index in installs) <= 1
-    assert harness.kuafu.method_of(Install).sent_bytes < 1.1 * len(installs) * size_bytes
+    assert harness.kuafu.get_method(Install).sent_bytes < 1.1 * len(installs) * size_bytes

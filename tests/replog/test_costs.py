@@ -26,7 +26,7 @@ def collect(sim, kind) -> list:
 
 @pytest.fixture
 def large_image(monkeypatch):
-    monkeypatch.setattr(Recorder, "image", lambda self: (tuple(self.commands), IMAGE_BYTES))
+    monkeypatch.setattr(Recorder, "take_snapshot", lambda self: (tuple(self.commands), IMAGE_BYTES))
 
 
 def measure_elections_s(size: int, count: int, *, elide: bool = True) -> list[float]:

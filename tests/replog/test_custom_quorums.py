@@ -15,7 +15,7 @@ from feitian_sim.paxos import Quorums, QuorumSystem
 from feitian_sim.paxos.lease import LeaderLease
 from feitian_sim.paxos.quorums import Majority
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.rollouts import dayu_roles
+from feitian_sim.scenario.rollouts import list_dayu_roles
 from feitian_sim.testing import check_quorum_system
 from tests.support.paths import REPOSITORY
 
@@ -82,7 +82,7 @@ def test_the_lease_runs_from_the_latest_phase_2_quorum(system: QuorumSystem, sen
     lease = LeaderLease(0, 100, 5, Quorums(system, (0, 1, 2, 0, 1)))
     for member, answered_ns in {1: 40, 2: 10, 3: 30, 4: 20}.items():
         lease.record_answer(member, answered_ns)
-    assert lease.until_ns(FIVE, 50) == sent_ns + 95
+    assert lease.compute_expiry_ns(FIVE, 50) == sent_ns + 95
 
 
 def test_a_flexible_commit_saves_the_round_trip_between_zones():
@@ -120,7 +120,7 @@ def test_a_newcomer_has_its_zone():
 def test_lint_and_plans_know_that_only_one_server_may_be_down():
     loaded = load(EXAMPLE, ["dayu={}", "faults=[{kind: zone-loss, at: 1s, target: {zone: z0}}]"])
     assert any("without zone z0 or z1" in warning.message for warning in loaded.warnings)
-    assert {role.name: role.quorum for role in dayu_roles(loaded.scenario, loaded.policies)}["nuwa.server"] == 4
+    assert {role.name: role.quorum for role in list_dayu_roles(loaded.scenario, loaded.policies)}["nuwa.server"] == 4
     assert TrialGenerator(load(CHECK, ["check.budget={_replace: true}"])).check.budget.servers_down == 1
     with pytest.raises(ScenarioError, match="may be at most 1"):
         load(CHECK, ["check.budget.servers_down=2"])

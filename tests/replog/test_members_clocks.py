@@ -31,12 +31,12 @@ def worst_overlap_ns(leader_ppm: int, others_ppm: int) -> int:
         if not leader.is_leader or leader.lease_until_ns <= leader.machine.clock.monotonic_ns:
             continue
         checked += 1
-        end_ns = leader.machine.clock.until(leader.lease_until_ns)
+        end_ns = leader.machine.clock.find_time_ns(leader.lease_until_ns)
         assert end_ns is not None
         free_ns = []
         for number in range(1, 5):
             log = harness.logs[number]
-            until_ns = log.machine.clock.until(log.replica._role.timer.follower_lease.bound_until_ns)
+            until_ns = log.machine.clock.find_time_ns(log.replica._role.timer.follower_lease.bound_until_ns)
             assert until_ns is not None
             free_ns.append(until_ns)
         # Three of the four others make a majority without the leader.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.replog.replacement import next_members
+from feitian_sim.replog.replacement import choose_next_members
 
 Members = tuple[int, ...]
 
@@ -15,7 +15,7 @@ def step(members: Members, *, learned: bool = True, silent: Members = ()) -> tup
     def is_held_by(wanted: Members) -> bool:
         return 2 * len([server for server in wanted if server not in silent]) > len(wanted)
 
-    return next_members(members, 0, 3, learned, is_held_by)
+    return choose_next_members(members, 0, 3, learned, is_held_by)
 
 
 def test_the_newcomer_learns_joins_and_then_the_other_leaves() -> None:

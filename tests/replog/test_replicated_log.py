@@ -101,7 +101,7 @@ def test_an_idle_group_costs_no_events() -> None:
 def test_the_next_command_reports_what_was_chosen_and_after_the_last_a_heartbeat() -> None:
     harness = Harness(config=ReplogConfig.model_validate({"announce_after": "1s"}))
     harness.run(1)
-    heartbeats = harness.kuafu.method_of(Heartbeat)
+    heartbeats = harness.kuafu.get_method(Heartbeat)
     before = heartbeats.notes
     for number in range(10):
         harness.propose(0, number)
@@ -210,13 +210,15 @@ def test_the_time_without_a_leader_is_measured_while_it_lasts_too(how: str) -> N
     else:
         harness.logs[0].resign()
     harness.run(1)
-    (absent_s,) = tables.columns("replog.leader_absent")["time_s"] - tables.columns("replog.leader_absent")["start_s"]
+    (absent_s,) = (
+        tables.view_columns("replog.leader_absent")["time_s"] - tables.view_columns("replog.leader_absent")["start_s"]
+    )
     assert 0 < absent_s < 0.3
-    assert not list(harness.sim.unfinished.facts())
+    assert not list(harness.sim.unfinished.list_facts())
     for daemon in harness.daemons[:4]:
         if daemon.alive:
             daemon.kill()
     harness.run(5)
-    (unfinished,) = harness.sim.unfinished.facts()
+    (unfinished,) = harness.sim.unfinished.list_facts()
     assert (unfinished.ends_as, unfinished.what) == ("replog.leader_absent", "g")
     assert harness.sim.now - unfinished.start_ns == pytest.approx(5 * SECOND, abs=SECOND)

@@ -72,7 +72,7 @@ def test_figures_agree_with_the_disks(model, settings):
 def test_a_read_that_outlasts_the_run_has_the_throughput_of_its_disks(model):
     load = "load=[{kind: read, name: reader, limit: 1, arrival: {kind: poisson, rate: 10/s}}]"
     _, result = _run(model, load, "pangu.dataset={bytes: 4GiB, file_size: 4GiB}", "duration=10s", "warmup=4s")
-    disk_rate = result.tables.growth("hardware.traffic", "bytes", link_class="disk-read") / 6
+    disk_rate = result.tables.measure_growth("hardware.traffic", "bytes", link_class="disk-read") / 6
     assert disk_rate > 50e6
     assert result.metrics["pangu.read_bytes_per_s"] == pytest.approx(disk_rate, rel=0.02)
     assert collect_lines(result, "throughput")["reader", ""].y[4:] == pytest.approx(disk_rate, rel=0.1)
@@ -81,7 +81,7 @@ def test_a_read_that_outlasts_the_run_has_the_throughput_of_its_disks(model):
 @pytest.mark.parametrize("model", _MODELS)
 def test_a_copy_that_outlasts_the_run_moves_at_its_rate_limit(model):
     _, result = _run(model, _CRASH, "duration=100s", "pangu.repair.rate=4Mbit/s")
-    running = result.tables.last("pangu.repair_queue", "running")
+    running = result.tables.find_last("pangu.repair_queue", "running")
     assert running
     assert not result.tables.count("pangu.repair")
     assert collect_lines(result, "recovery")["repair", "repair"].y[-5:] == pytest.approx(running * 0.5e6, rel=0.01)
@@ -96,7 +96,7 @@ def test_a_copy_that_outlasts_the_run_moves_at_its_rate_limit(model):
 def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, name, link_class, copies):
     load = f"load=[{{kind: objects, clients: 1, objects: 1, size: 20GB, ratios: {{{op}: 1}}}}]"
     _, result = _run("fuxi={}", "ots={}", "oss={}", load, "duration=10s", "warmup=7s")
-    disk_rate = result.tables.growth("hardware.traffic", "bytes", link_class=link_class) / 3
+    disk_rate = result.tables.measure_growth("hardware.traffic", "bytes", link_class=link_class) / 3
     assert disk_rate > 50e6
     assert 10 * result.metrics[name] < 20e9, "the object must outlast the run"
     assert copies * result.metrics[name] == pytest.approx(disk_rate, rel=0.1)
@@ -139,7 +139,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
             lambda bins: [replace(stats, p99_s=1e-3) if stats and stats.errors else stats for stats in bins],
             "leaves out failed",
         ),
-        ((_SMALL, _PAUSE, _IMPATIENT), goodput, "counts", np.flip, "differs from the requests that ended"),
+        ((_SMALL, _PAUSE, _IMPATIENT), goodput, "count_per_window", np.flip, "differs from the requests that ended"),
         (
             (_CRASH, "duration=100s"),
             curves,

@@ -27,7 +27,7 @@ from feitian_sim.report.model import Heading, Mark, Report, Row, Text
 from feitian_sim.report.sections.design_table import tabulate_designs
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, find_row
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.labels import explain_label
 from tests.support.design_tables import SETUP, create_assessment, create_loss, create_risk, create_table
 
@@ -85,8 +85,10 @@ def test_explain_finds_every_label_as_it_is_printed():
 
 def test_a_missed_requirement_is_marked_in_every_format():
     designs = {"spread": create_assessment(tolerated={"rack": 2}), "hdfs": create_assessment(tolerated={"rack": 1})}
-    lines = [parse_expectation(text, library()) for text in (f"{RACKS} >= 2", "design.yearly_loss_ratio < 1e-9")]
-    table = choose_design(create_table(designs), lines, None, library())
+    lines = [
+        parse_expectation(text, build_metric_table()) for text in (f"{RACKS} >= 2", "design.yearly_loss_ratio < 1e-9")
+    ]
+    table = choose_design(create_table(designs), lines, None, build_metric_table())
     assert list_marks(table, RACKS) == [Mark.BEST, Mark.FAILING]
     assert "(1 in 1 billion): it has 1 in 77 million" in table.answer[1]
     report = describe_assessment(table)
@@ -244,9 +246,9 @@ def test_each_time_has_its_own_unit_in_the_table_the_details_and_the_answer():
     designs = {name: Assessment(incidents={"rack": (create_loss("rack", time_h),)}) for name, time_h in hours.items()}
     table = create_table(designs)
     assert read_cells(table, "design.rack_at_risk_s")[1:] == ["* 11 s", "2 h", "3 h"]
-    shown = choose_design(replace(table, show=("design.rack_at_risk_s",)), [], None, library())
+    shown = choose_design(replace(table, show=("design.rack_at_risk_s",)), [], None, build_metric_table())
     assert all(text in shown.answer[0] for text in ("11 s", "2 h", "3 h"))
-    assert "slow (2 h)" in choose_design(table, [], "design.rack_at_risk_s", library()).answer[1]
+    assert "slow (2 h)" in choose_design(table, [], "design.rack_at_risk_s", build_metric_table()).answer[1]
     losses = (create_loss("rack", 11 / 3600), create_loss("rack", 2))
     mixed = describe_assessment(create_table({"a": Assessment(incidents={"rack": losses})}))
     assert re.search(r"rack r0 .* 11 s .*\n.*rack r0 .* 2 h ", format_screen(mixed, everything=True))
@@ -275,7 +277,7 @@ def test_the_rows_on_a_share_of_the_machines_name_the_power_outage():
     table = create_table({"a": create_assessment()})
     for name in ("design.outage_loss_ratio", "design.outage_loss_bytes"):
         assert all(phrase in read_cells(table, name)[0] for phrase in ("power outage", "1 %", "on average"))
-    shown = choose_design(replace(table, show=("design.outage_loss_ratio",)), [], None, library())
+    shown = choose_design(replace(table, show=("design.outage_loss_ratio",)), [], None, build_metric_table())
     assert shown.answer[0].endswith("on average: 1 in 770.")
     assert "fail at once" not in format_screen(describe_assessment(table), everything=True)
 

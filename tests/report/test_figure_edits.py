@@ -117,7 +117,7 @@ def test_ticks_and_points_follow_other_limits(results: Any):
 
 def test_a_narrow_logarithmic_axis_has_ticks_when_it_is_widened():
     builder = FigureBuilder([2.5])
-    builder.panel("a", Scale(1.0, ""), Scale(1.0, ""), "a").set_logarithmic("y", 7, 60)
+    builder.add_panel("a", Scale(1.0, ""), Scale(1.0, ""), "a").set_logarithmic("y", 7, 60)
     (axes,) = builder.finish("a", "", "").axes
     axes.set_ylim(1e-12, 100)
     assert 3 <= len(list_shown_ticks(axes.yaxis)) <= 15

@@ -85,8 +85,8 @@ def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_
 )
 def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], limits: tuple[float, float]) -> None:
     builder = FigureBuilder([1.0])
-    panel = builder.panel("a", Scale(1.0, ""), scale, "a")
-    panel.line("a", Series(np.array([0.0, 1.0]), np.array(values)), SeriesStyle(BLUE))
+    panel = builder.add_panel("a", Scale(1.0, ""), scale, "a")
+    panel.draw_line("a", Series(np.array([0.0, 1.0]), np.array(values)), SeriesStyle(BLUE))
     panel.axes.margins(y=0.05)
     assert builder.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
 
@@ -98,7 +98,7 @@ def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], 
 )
 def test_a_narrow_logarithmic_axis_has_numbers(low: float, high: float, labels: list[str] | None) -> None:
     builder = FigureBuilder([1.0])
-    panel = builder.panel("a", Scale(1.0, ""), Scale(1.0, ""), "a")
+    panel = builder.add_panel("a", Scale(1.0, ""), Scale(1.0, ""), "a")
     panel.axes.set(xscale="log", xlim=(low, high))
     panel.set_logarithmic("y", low, high)
     axes = builder.finish("a", "", "").axes[0]
@@ -113,7 +113,7 @@ def test_every_figure_has_one_subject() -> None:
 
 def test_millions_are_written_on_the_ticks_and_not_under_the_legend() -> None:
     builder = FigureBuilder([1.5])
-    panel = builder.panel("chunks", Scale(1.0, ""), Scale(1.0, ""), "chunks")
+    panel = builder.add_panel("chunks", Scale(1.0, ""), Scale(1.0, ""), "chunks")
     panel.axes.plot([0, 1], [0, 1.7e6])
     axis = builder.finish("recovery", "Recovery", "").axes[0].yaxis
     assert "1.5M" in [label.get_text() for label in axis.get_ticklabels()]

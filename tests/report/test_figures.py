@@ -14,7 +14,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import CSV_HEADER, Drawing
-from feitian_sim.report.figures.drawing.gallery import gallery
+from feitian_sim.report.figures.drawing.gallery import draw_gallery
 from feitian_sim.report.figures.drawing.style import COLUMN_IN, CYCLE, FORMATS, PAGE_IN
 from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.report.plots import Plots
@@ -24,11 +24,11 @@ from tests.support.report.synthetic_results import DURATION_S, write_results
 
 @pytest.fixture(scope="module")
 def drawings(one_run: Path) -> dict[str, Drawing]:
-    return {drawing.name: drawing for drawing in gallery(RunData(one_run)).drawings}
+    return {drawing.name: drawing for drawing in draw_gallery(RunData(one_run)).drawings}
 
 
 def rows(drawing: Drawing) -> list[dict[str, str]]:
-    return list(csv.DictReader(io.StringIO(drawing.csv())))
+    return list(csv.DictReader(io.StringIO(drawing.format_csv())))
 
 
 #: Those about the loads of the base services, and about jobs, have scenarios of their own.
@@ -49,14 +49,14 @@ def test_a_full_run_shows_every_figure(drawings: dict[str, Drawing]) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("image_format", FORMATS)
 def test_the_same_results_give_the_same_bytes(one_run: Path, image_format: str) -> None:
-    first, second = (Plots(one_run).throughput().image(image_format) for _ in range(2))
+    first, second = (Plots(one_run).throughput().render_image(image_format) for _ in range(2))
     assert first == second
 
 
 @pytest.mark.rendered
 @pytest.mark.slow
 def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
-    svg, pdf = (drawings["recovery"].image(image_format) for image_format in ("svg", "pdf"))
+    svg, pdf = (drawings["recovery"].render_image(image_format) for image_format in ("svg", "pdf"))
     assert b"dc:date" not in svg
     assert b"CreationDate" not in pdf
 
@@ -64,10 +64,10 @@ def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
 @pytest.mark.rendered
 @pytest.mark.slow
 def test_fonts_are_embedded_as_truetype(drawings: dict[str, Drawing]) -> None:
-    pdf = drawings["redundancy"].image("pdf")
+    pdf = drawings["redundancy"].render_image("pdf")
     assert b"/FontFile2" in pdf
     assert b"/Type3" not in pdf
-    assert b"<text" not in drawings["redundancy"].image("svg")
+    assert b"<text" not in drawings["redundancy"].render_image("svg")
 
 
 @pytest.mark.slow
@@ -107,7 +107,7 @@ def test_axes_have_units(drawings: dict[str, Drawing]) -> None:
 
 
 def assert_nothing_sticks_out(drawing: Drawing) -> None:
-    drawing.image("png")
+    drawing.render_image("png")
     box = drawing.figure.get_tightbbox()
     width_in, height_in = drawing.figure.get_size_inches()
     assert width_in == COLUMN_IN
@@ -126,7 +126,7 @@ def test_nothing_sticks_out_of_a_printed_column(drawings: dict[str, Drawing]) ->
 @pytest.mark.slow
 def test_legends_do_not_cover_data(drawings: dict[str, Drawing]) -> None:
     for drawing in drawings.values():
-        drawing.image("png")
+        drawing.render_image("png")
         legends = [axes.get_legend() for axes in drawing.figure.axes] + list(drawing.figure.legends)
         for box in (legend.get_window_extent() for legend in legends if legend is not None):
             for axes in drawing.figure.axes:
@@ -144,7 +144,9 @@ def test_a_page_wide_figure(one_run: Path) -> None:
 
 @pytest.mark.slow
 def test_the_baseline_can_be_left_out(one_run: Path) -> None:
-    with_baseline, without = (Plots(one_run).draw("throughput", baseline=baseline).csv() for baseline in (True, False))
+    with_baseline, without = (
+        Plots(one_run).draw("throughput", baseline=baseline).format_csv() for baseline in (True, False)
+    )
     assert "serve,no fault" in with_baseline
     assert "no fault" not in without
 
@@ -159,7 +161,7 @@ def test_runs_become_bands(five_runs: Path) -> None:
 
 
 def test_a_figure_without_data_says_why(quiet_run: Path) -> None:
-    shown = gallery(RunData(quiet_run))
+    shown = draw_gallery(RunData(quiet_run))
     assert shown.drawings == ()
     assert set(shown.omitted) == set(FIGURES)
     with pytest.raises(ScenarioError, match="nothing was repaired"):

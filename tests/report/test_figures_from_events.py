@@ -10,7 +10,7 @@ from feitian_sim.experiments.answer.triggers import name_role_fault
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
-from feitian_sim.report.data.curves import curves_of, read_run, trace_repair
+from feitian_sim.report.data.curves import build_curves, read_run, trace_repair
 from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
 from feitian_sim.report.data.series import hold_latest
 from feitian_sim.report.data.stored_run import StoredRun
@@ -18,7 +18,7 @@ from feitian_sim.report.figures.drawing.builder import FigureBuilder
 from feitian_sim.report.figures.drawing.spans import add_strips, list_strips
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run.jobs import all_attempts_of, most_eventful_job
+from feitian_sim.report.figures.run.jobs import find_most_eventful_job, read_all_attempts
 
 CLUSTER = {"racks": 4, "machines_per_rack": 2, "machine": {"cores": 4, "disks": 2, "nic": "10Gbit/s"}}
 JOB = {"name": "one", "tasks": {"work": {"instances": 12, "time": "20s", "resources": {"cpu": 2}}}}
@@ -95,7 +95,7 @@ def test_degraded_chunks_fall_with_each_repair(tmp_path):
     at_least, at_most = (
         (at_s >= 64) * (len(repaired_s) - np.searchsorted(repaired_s, at_s + lead_s)) for lead_s in (0.1, 0.0)
     )
-    (console,) = (plot for plot in curves_of(StoredRun(results.directory)) if plot.title == "Chunks degraded")
+    (console,) = (plot for plot in build_curves(StoredRun(results.directory)) if plot.title == "Chunks degraded")
     lines = [_read_line(results.plot(name), "redundancy", "1 replica missing") for name in ("recovery", "redundancy")]
     for times_s, chunks in [(console.times_s, console.values["1 missing"]), *((line.x, line.y) for line in lines)]:
         drawn = hold_latest(times_s, chunks, at_s)
@@ -176,7 +176,7 @@ def test_a_gantt_bar_ends_when_its_machine_or_its_worker_dies(tmp_path, model, f
     no_tubo = {"kind": "process-pause", "at": "9s", "duration": "5s", "target": {"machine": "r3/m1", "role": "fuxi.tubo"}}
     faults = [fault | {"at": "10s"}, *([no_tubo] if fault["kind"] == "process-kill" else [])]
     run = _run(tmp_path, duration="80s", fuxi={"model": model}, load=[JOBS], faults=faults).tables(0)
-    attempts = all_attempts_of(run, most_eventful_job(run))
+    attempts = read_all_attempts(run, find_most_eventful_job(run))
     is_hit = (attempts["machine"] == "r3/m1") & (attempts["started_s"] < 10)
     assert set(attempts["time_s"][is_hit].tolist()) == {10.0}
 
@@ -259,7 +259,7 @@ def test_the_death_of_a_worker_does_not_end_the_bar_of_another_task():
         "fuxi.work_interrupted": [{"time_s": 10.0, "machine": "r0/m0", "app": "two", "piece": "1/0/1"}],
     }
     columns = {kind: {name: np.array([row[name] for row in own]) for name in own[0]} for kind, own in facts.items()}
-    attempts = all_attempts_of(Tables(lambda kind: columns.get(kind, {}), duration_s=20.0), "two")
+    attempts = read_all_attempts(Tables(lambda kind: columns.get(kind, {}), duration_s=20.0), "two")
     assert dict(zip(attempts["task"], attempts["time_s"], strict=True)) == {"left": 20.0, "right": 10.0}
 
 

@@ -13,7 +13,7 @@ import pandas as pd
 import pytest
 
 import feitian_sim
-from feitian_sim.report.data.series import mean_over_runs
+from feitian_sim.report.data.series import compute_mean_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing
 from feitian_sim.report.figures.study.designs import DesignPlots
 from tests.support.design_tables import create_assessment, create_loss, create_risk, create_table
@@ -44,7 +44,7 @@ def create_queue(service: str, rate: str, limit: int, duration: str) -> dict[str
 
 
 def read_rows(drawing: Drawing, panel: str, series: str) -> pd.DataFrame:
-    table = pd.read_csv(io.StringIO(drawing.csv()), dtype={"x_unit": object, "y_unit": object}).fillna(
+    table = pd.read_csv(io.StringIO(drawing.format_csv()), dtype={"x_unit": object, "y_unit": object}).fillna(
         {"x_unit": "", "y_unit": ""}
     )
     return table[(table["panel"] == panel) & (table["series"] == series)]
@@ -156,7 +156,7 @@ def test_the_recovery_of_a_sweep_has_the_repair_of_each_variant(tmp_path) -> Non
 
 def test_the_band_of_several_runs_is_the_interval_of_their_mean() -> None:
     """The standard deviation of 9, 9, 10, 11 and 11 is 1, and Student's t for four degrees of freedom is 2.776."""
-    series = mean_over_runs(np.zeros(1), [np.array([value]) for value in (9.0, 9.0, 10.0, 11.0, 11.0)])
+    series = compute_mean_over_runs(np.zeros(1), [np.array([value]) for value in (9.0, 9.0, 10.0, 11.0, 11.0)])
     half = 2.776 / 5**0.5
     assert np.concatenate([series.low, series.y, series.high]) == pytest.approx([10 - half, 10, 10 + half], rel=0.001)
 

@@ -153,7 +153,7 @@ def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
 def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.image", lambda *_: b"<svg></svg>")
+    monkeypatch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.render_image", lambda *_: b"<svg></svg>")
     *figures, html = report(write_results(tmp_path))
     shown = re.findall(r'<figure id="figure-([\w-]+)"', html.read_text(encoding="utf-8"))
     assert len(shown) > 3

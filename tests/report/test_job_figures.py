@@ -15,10 +15,10 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
 from feitian_sim.report.figures.drawing.style import COLUMN_IN
 from feitian_sim.report.figures.run import FIGURES
-from feitian_sim.report.figures.run.completion import shares
+from feitian_sim.report.figures.run.completion import estimate_cdf
 from feitian_sim.report.figures.run.dag import lay_out_tasks
-from feitian_sim.report.figures.run.gantt import lanes, some_machines
-from feitian_sim.report.figures.run.jobs import ShownTask, critical_path, most_eventful_job, tasks_of
+from feitian_sim.report.figures.run.gantt import assign_lanes, downsample_by_machine
+from feitian_sim.report.figures.run.jobs import ShownTask, find_critical_path, find_most_eventful_job, read_tasks
 from tests.support.report.synthetic_jobs import BIG, DURATION_S, FAULT_S, WIDE, write_job_results
 
 NAMES = ("resources", "job-queue", "completion", "job-gantt", "job-dag", "quota", "decisions", "service")
@@ -40,7 +40,7 @@ def drawings(evidence: RunData) -> dict[str, Drawing]:
 def rows(drawing: Drawing, panel: str) -> dict[str, list[tuple[float, float]]]:
     """What a panel shows, by series."""
     found: dict[str, list[tuple[float, float]]] = defaultdict(list)
-    for row in csv.DictReader(io.StringIO(drawing.csv())):
+    for row in csv.DictReader(io.StringIO(drawing.format_csv())):
         if row["panel"] == panel:
             found[row["series"]].append((float(row["x"]), float(row["y"] or "nan")))
     return found
@@ -64,7 +64,7 @@ def test_every_figure_of_jobs_is_drawn_and_none_without_data(drawings: dict[str,
 def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str, Drawing]) -> None:
     """All ink lies on the column, and legends lie beside the axes."""
     for drawing in drawings.values():
-        drawing.image("png")
+        drawing.render_image("png")
         box, (width_in, height_in) = drawing.figure.get_tightbbox(), drawing.figure.get_size_inches()
         assert min(box.x0, box.y0) >= -0.01, drawing.name
         assert box.x1 <= width_in + 0.01, drawing.name
@@ -84,7 +84,7 @@ def test_the_same_jobs_give_the_same_bytes(evidence: RunData) -> None:
         first, second = (FIGURES[name](evidence, COLUMN_IN, True) for _ in range(2))
         assert isinstance(first, Drawing)
         assert isinstance(second, Drawing)
-        assert first.image("svg") == second.image("svg")
+        assert first.render_image("svg") == second.render_image("svg")
 
 
 @pytest.mark.slow
@@ -149,7 +149,7 @@ def test_a_queue_without_any_job_is_no_figure(tmp_path: Path) -> None:
 
 def test_the_gantt_chart_marks_what_went_wrong(evidence: RunData, drawings: dict[str, Drawing]) -> None:
     """The most eventful job is shown with every one of its attempts."""
-    assert most_eventful_job(evidence.runs[0]) == BIG
+    assert find_most_eventful_job(evidence.runs[0]) == BIG
     shown = rows(drawings["job-gantt"], "machines")
     counts = {label: len(values) for label, values in shown.items()}
     assert counts == {
@@ -175,7 +175,7 @@ def test_what_had_not_ended_is_drawn_to_the_end_of_the_run(tmp_path: Path) -> No
 
 def test_jobs_that_had_not_ended_leave_the_curve_below_all() -> None:
     """Two ended after 1 s and 3 s; of the others one had lasted for 2 s and one for 4 s (Kaplan-Meier)."""
-    x, share = shares(np.array([3.0, 1.0]), np.array([2.0, 4.0]))
+    x, share = estimate_cdf(np.array([3.0, 1.0]), np.array([2.0, 4.0]))
     assert x.tolist() == [1, 1, 2, 3, 4]
     assert share.tolist() == pytest.approx([0, 1 / 4, 1 / 4, 5 / 8, 5 / 8])
 
@@ -184,14 +184,14 @@ def test_what_runs_at_the_same_time_on_a_machine_lies_in_rows_of_its_own() -> No
     """As few rows as there can be, machine by machine in natural order."""
     machines = ["r0/m10", "r0/m2", "r0/m2", "r0/m2"]
     started, ended = np.array([0.0, 0.0, 1.0, 5.0]), np.array([9.0, 4.0, 6.0, 7.0])
-    found, starts = lanes(machines, started, ended)
+    found, starts = assign_lanes(machines, started, ended)
     assert found.tolist() == [2, 0, 1, 0]
     assert starts == [("r0/m2", 0, 2), ("r0/m10", 2, 1)]
 
 
 def test_the_graph_shows_every_task_right_of_what_it_waits_for(evidence: RunData, drawings: dict[str, Drawing]) -> None:
     """Two hundred tasks, no two at one place, each deeper than its parents."""
-    tasks = tasks_of(evidence.runs[0], WIDE)
+    tasks = read_tasks(evidence.runs[0], WIDE)
     places = lay_out_tasks(tasks)
     assert len(places) == len(set(places.values())) == 200
     assert all(places[other][0] < places[name][0] for name, task in tasks.items() for other in task.after)
@@ -211,7 +211,7 @@ def test_layers_are_ordered_so_that_parallel_chains_do_not_cross() -> None:
 def test_the_critical_path_is_the_longest_chain() -> None:
     """By time, not by number of tasks."""
     after = {"a": (), "b": ("a",), "c": ("b",), "d": ("a",)}
-    assert critical_path(after, {"a": 1.0, "b": 1.0, "c": 1.0, "d": 9.0}) == (10.0, ["a", "d"])
+    assert find_critical_path(after, {"a": 1.0, "b": 1.0, "c": 1.0, "d": 9.0}) == (10.0, ["a", "d"])
 
 
 def test_slowdown_is_over_the_critical_path_of_the_job(drawings: dict[str, Drawing]) -> None:
@@ -247,8 +247,8 @@ def test_completion_and_decisions_show_the_facts(drawings: dict[str, Drawing]) -
 def test_of_too_many_attempts_some_machines_are_shown():
     """Every n-th machine in the order of the figure, whole."""
     attempts = {"machine": np.array([f"m{index % 10}" for index in range(40)]), "started_s": np.arange(40.0)}
-    assert some_machines(attempts, 40) == (attempts, 1)
-    shown, step = some_machines(attempts, 15)
+    assert downsample_by_machine(attempts, 40) == (attempts, 1)
+    shown, step = downsample_by_machine(attempts, 15)
     assert step == 3
     assert sorted(set(shown["machine"].tolist())) == ["m0", "m3", "m6", "m9"]
     assert len(shown["machine"]) == len(shown["started_s"]) == 16

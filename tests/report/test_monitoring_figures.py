@@ -10,8 +10,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.results.statistics import over_runs
-from feitian_sim.experiments.results.summary import metric_row, units_of
+from feitian_sim.experiments.results.statistics import estimate_over_runs
+from feitian_sim.experiments.results.summary import dump_estimate, index_units
 from feitian_sim.kernel.measures.metric import measure, measure_kinds
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.data.run_data import RunData
@@ -101,9 +101,9 @@ def write_monitored(folder: Path) -> Path:
     (folder / "scenario.resolved.yaml").write_text("{name: monitored, duration: 6h}", encoding="utf-8")
     (folder / "summary.json").write_text("{}", encoding="utf-8")
     tables = RunData(folder).runs[0]
-    found = over_runs([measure(METRICS, tables) | measure_kinds(METRICS, tables)], units_of(METRICS))
+    found = estimate_over_runs([measure(METRICS, tables) | measure_kinds(METRICS, tables)], index_units(METRICS))
     (folder / "summary.json").write_text(
-        json.dumps({"metrics": [metric_row(metric) for metric in found]}), encoding="utf-8"
+        json.dumps({"metrics": [dump_estimate(metric) for metric in found]}), encoding="utf-8"
     )
     return folder
 
@@ -121,7 +121,7 @@ def drawn(data: RunData, name: str, width_in: float = COLUMN_IN) -> Drawing:
 
 
 def rows(drawing: Drawing, panel: str) -> list[dict[str, str]]:
-    return [row for row in csv.DictReader(io.StringIO(drawing.csv())) if row["panel"] == panel]
+    return [row for row in csv.DictReader(io.StringIO(drawing.format_csv())) if row["panel"] == panel]
 
 
 @pytest.mark.slow
@@ -151,7 +151,7 @@ def test_detection_has_a_row_for_each_kind_of_fault(evidence: RunData) -> None:
 def test_nothing_of_the_figures_is_cut_off(evidence: RunData) -> None:
     for name, width_in in (("alarms", COLUMN_IN), ("detection", PAGE_IN)):
         drawing = drawn(evidence, name, width_in)
-        drawing.image("png")
+        drawing.render_image("png")
         box, (width, height) = drawing.get_tightbbox(), drawing.get_size_inches()
         assert min(box.x0, box.y0) >= -0.01, name
         assert max(box.x1 - width, box.y1 - height) <= 0.01, name

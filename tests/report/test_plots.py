@@ -28,10 +28,10 @@ def test_a_plot_is_a_matplotlib_figure(one_run: Path, tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_a_change_to_a_plot_is_shown_and_saved(one_run: Path) -> None:
     figure = Plots(one_run).throughput()
-    before, shown = figure.image("svg"), figure._repr_png_()
-    assert figure.image("svg") is before
+    before, shown = figure.render_image("svg"), figure._repr_png_()
+    assert figure.render_image("svg") is before
     figure.axes[0].set_title("by hand")
-    assert figure.image("svg") != before
+    assert figure.render_image("svg") != before
     assert figure._repr_png_() != shown
 
 

@@ -8,7 +8,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome
 from feitian_sim.kernel.measures.incident import Effect, Trigger
-from feitian_sim.report.data.curves import curves_of
+from feitian_sim.report.data.curves import build_curves
 from feitian_sim.report.data.latencies import place_dots, place_value_dots
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.data.stored_run import StoredRun
@@ -100,7 +100,7 @@ def test_the_percentiles_show_a_stall_from_its_fault_to_its_end(failover):
 
 @pytest.mark.slow
 def test_the_console_shows_the_curves_of_the_figures(failover):
-    plots = {plot.title: plot for plot in curves_of(StoredRun(failover.directory))}
+    plots = {plot.title: plot for plot in build_curves(StoredRun(failover.directory))}
     for title, figure, series in (("p50 latency", "latency", "p50"), ("Requests served", "throughput", "run")):
         steps = _read_series(failover.plot(figure), "checkout", series).iloc[:-1]
         assert plots[title].times_s.tolist() == steps.x.tolist()

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.results.rollout_history import format_upgraded_count, rollouts_of
+from feitian_sim.experiments.results.rollout_history import format_upgraded_count, list_rollouts
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.build import build_report
 from feitian_sim.report.data.run_data import RunData
@@ -99,7 +99,7 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
 
 
 def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> None:
-    bad, good = rollouts_of(evidence.runs[0])
+    bad, good = list_rollouts(evidence.runs[0])
     assert [(batch.version, batch.is_rollback, batch.installed_s) for batch in bad.batches] == [
         ("1.1", False, 62),
         ("1.0", True, 102),

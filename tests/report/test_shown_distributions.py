@@ -46,7 +46,7 @@ def test_runs_of_one_value_each_make_one_curve(tmp_path: Path) -> None:
     assert data.y.tolist() == pytest.approx([0, 1 / 3, 2 / 3, 1])
     assert data.x[1:].is_unique
     assert data.x[1:].mean() == pytest.approx(results.metrics["nuwa.leaderless_s.mean"])
-    pd.testing.assert_frame_equal(data, pd.read_csv(io.StringIO(drawing.csv())))
+    pd.testing.assert_frame_equal(data, pd.read_csv(io.StringIO(drawing.format_csv())))
 
 
 @pytest.mark.slow
@@ -68,6 +68,6 @@ def test_a_single_value_or_a_curve_of_another_figure_is_not_drawn(tmp_path: Path
 
 def test_runs_weigh_by_their_values_and_open_ones_stay_missing() -> None:
     runs = [Durations(np.array([3.0, 1.0]), weights=np.array([5, 2])), Durations(np.array([2.0]), open=np.ones(2))]
-    pooled = shown_distributions._pool([shown_distributions._reduce(run) for run in runs])
+    pooled = shown_distributions._pool_samples([shown_distributions._reduce(run) for run in runs])
     assert pooled.values.tolist() == [1, 2, 3]
     assert (np.cumsum(pooled.counts) / pooled.total_count).tolist() == [0.2, 0.3, 0.8]

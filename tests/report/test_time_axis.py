@@ -14,7 +14,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
 from feitian_sim.report.data.latencies import trace_percentiles
-from feitian_sim.report.data.series import Series, counts, divide_evenly, edges, find_cuts_s
+from feitian_sim.report.data.series import Series, compute_edges, count_per_window, divide_evenly, find_cuts_s
 from feitian_sim.report.figures.drawing.builder import FigureBuilder
 from feitian_sim.report.figures.drawing.style import CYCLE
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
@@ -55,8 +55,8 @@ def _fit_edges(width_s, times_s, triggers=()):
 
 def _draw(triggers, periods=(), active_until_s=100.0):
     builder = FigureBuilder([1.5], 3.3)
-    panel = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "chunks")
-    panel.line("a", Series(np.array([0, active_until_s, 100.0]), np.array([1.0, 0, 0])), CYCLE[0], steps=True)
+    panel = builder.add_panel("a", Scale(1.0, "s"), Scale(1.0, ""), "chunks")
+    panel.draw_line("a", Series(np.array([0, active_until_s, 100.0]), np.array([1.0, 0, 0])), CYCLE[0], steps=True)
     timeline = Timeline(triggers=tuple(triggers), periods=tuple(periods))
     draw_time_axis(builder, SimpleNamespace(duration_s=100.0, warmup_s=0.0), timeline)
     return builder.finish("a", "", "")
@@ -83,7 +83,7 @@ def test_a_bin_of_failures_has_no_latency(percent, failure_count, weight):
     end_s = np.concatenate([np.linspace(1, 9, 200), np.linspace(11, 19, failure_count), np.linspace(21, 29, 200)])
     failed = (end_s > 10) & (end_s < 20)
     requests = create_requests(end_s - 0.01, end_s, duration_s=30, failed=failed, weight=weight)
-    curve = trace_percentiles(requests, edges(30, 10), ())[percent]
+    curve = trace_percentiles(requests, compute_edges(30, 10), ())[percent]
     assert curve.y[:-1] == pytest.approx([0.01, np.nan, 0.01], nan_ok=True)
     assert not curve.is_bound.any()
 
@@ -104,7 +104,7 @@ def test_a_stall_keeps_its_length_and_causes_no_spike(stalls_s, width_s):
     for start_s, end_s in stalls_s:
         times_s = times_s[(times_s < start_s) | (times_s > end_s)]
     windows = _fit_edges(width_s, times_s)
-    rates = counts(times_s, windows) / np.diff(windows)
+    rates = count_per_window(times_s, windows) / np.diff(windows)
     lost_s = 0.2 if len(stalls_s) == 1 else width_s / 2 + 0.2
     assert np.diff(windows)[rates == 0].sum() == pytest.approx(np.diff(stalls_s).sum(), abs=lost_s)
     assert rates.max() <= 21
@@ -116,7 +116,7 @@ def test_bursts_of_answers_cause_no_spike_before_a_pause(resume_s):
     times_s = (np.arange(0.1, 100, 0.5)[:, None] + 0.003 * np.arange(8)).ravel()
     times_s = times_s[(times_s < 60) | (times_s > resume_s)]
     windows = _fit_edges(2, times_s)
-    rates = counts(times_s, windows) / np.diff(windows)
+    rates = count_per_window(times_s, windows) / np.diff(windows)
     assert rates[windows[:-1] < 59] == pytest.approx(16, rel=0.05)
 
 
@@ -126,13 +126,13 @@ def test_bins_end_at_faults_and_stalls_and_are_equally_wide_in_between(last_answ
     windows = _fit_edges(5, times_s, [_create_fault(41.3, 77.7)])
     assert windows[:9] == pytest.approx(np.linspace(0, 41.3, 9))
     assert windows[windows > 50] == pytest.approx([*np.linspace(50.7, 77.7, 6), *np.linspace(77.7, 100, 5)[1:]])
-    assert (counts(times_s, windows) / np.diff(windows)).max() < 10.5
+    assert (count_per_window(times_s, windows) / np.diff(windows)).max() < 10.5
 
 
 def test_a_backlog_just_before_a_cut_causes_no_unbounded_spike():
     times_s = np.concatenate([np.arange(0, 40, 0.1), np.full(100, 49.999), np.arange(50, 100, 0.1)])
     windows = _fit_edges(5, times_s, [_create_fault(40.0, 50.0)])
-    assert (counts(times_s, windows) / np.diff(windows)).max() <= 100 / 2.5
+    assert (count_per_window(times_s, windows) / np.diff(windows)).max() <= 100 / 2.5
 
 
 def test_faults_in_quick_succession_make_no_narrow_bins():
@@ -144,7 +144,7 @@ def test_faults_in_quick_succession_make_no_narrow_bins():
 
 def test_random_arrivals_keep_regular_bins():
     times_s = np.sort(np.random.default_rng(1).uniform(0, 100, 300))
-    assert _fit_edges(2, times_s).tolist() == edges(100, 2).tolist()
+    assert _fit_edges(2, times_s).tolist() == compute_edges(100, 2).tolist()
 
 
 def test_a_permanent_fault_is_a_named_line_and_its_repair_is_shaded():

@@ -109,7 +109,7 @@ def look_up(drawing: Drawing, reading: dict[str, str], time_s: float) -> str:
     assert drawing.time_plot is not None
     (panel,) = [panel for panel in drawing.time_plot.panels if panel.name == reading["panel"]]
     (line,) = [line for line in panel.lines if line.label == reading["series"]]
-    rows = [row for row in csv.DictReader(io.StringIO(drawing.csv())) if row["panel"] == panel.name]
+    rows = [row for row in csv.DictReader(io.StringIO(drawing.format_csv())) if row["panel"] == panel.name]
     rows = [row for row in rows if row["series"] == line.label]
     if line.steps:
         earlier = [row for row in rows if float(row["x"]) <= time_s + 1e-9]

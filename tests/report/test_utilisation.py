@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisation
 from feitian_sim.experiments.runs import utilisation
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.report.model import Priority, Table
 from feitian_sim.report.sections.utilisation import _append_settings, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
@@ -88,7 +88,7 @@ def test_weighted_rows_use_the_rate_limit_as_their_copies_do():
 @pytest.mark.parametrize(("settings", "client_bytes_per_s"), [((), 0), ((READS,), 50e6)])
 def test_disks_count_all_traffic_during_the_repair_and_no_other_time(model, settings, client_bytes_per_s):
     result = run(f"pangu.model={model}", *settings)
-    disks = rows(result.tables.columns("pangu.copy_usage"), resource_type="disk")
+    disks = select_rows(result.tables.columns("pangu.copy_usage"), resource_type="disk")
     # The fifth disk is lost.
     bytes_per_s = 2 * result.metrics["pangu.repair_bytes_per_s"] + client_bytes_per_s
     assert disks["mean_ratio"] == pytest.approx([bytes_per_s / (4 * 100e6)], rel=0.06)
@@ -192,7 +192,7 @@ def test_a_later_drain_does_not_change_the_utilisation_of_a_repair():
     with_drain = run(drain, "pangu.drain={per_cluster: 3, rate: 100MB/s}")
     assert with_drain.metrics["pangu.moved_bytes"] > 0
     expected, actual = (
-        rows(result.tables.columns("pangu.copy_usage"), activity="repair") for result in (alone, with_drain)
+        select_rows(result.tables.columns("pangu.copy_usage"), activity="repair") for result in (alone, with_drain)
     )
     assert actual["busiest_ratio"] == pytest.approx(expected["busiest_ratio"])
 

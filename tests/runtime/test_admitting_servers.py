@@ -27,14 +27,14 @@ faults:
 
 
 def shed(result, service: str) -> int:
-    totals = result.facts.columns("kuafu.service_totals")
+    totals = result.facts.view_columns("kuafu.service_totals")
     return max(count for name, count in zip(totals["service"], totals["shed"], strict=True) if name == service)
 
 
 @pytest.mark.slow
 def test_jobs_finish_although_the_master_rejects_requests():
     result = build(load_text(JOBS)).run()
-    account = result.facts.row("fuxi.load_account", 0)
+    account = result.facts.read_row("fuxi.load_account", 0)
     assert shed(result, "fuxi") > 0
     assert account["finished"] == account["started"] >= 6
 

@@ -88,7 +88,7 @@ def start(module: str, machine: Machine) -> None:
 def alarms(platform: Platform) -> list[tuple[str, str]]:
     """Rule and subject of each alarm."""
     assert platform.facts is not None
-    fired = platform.facts.columns("shennong.alarm_fired")
+    fired = platform.facts.view_columns("shennong.alarm_fired")
     return list(zip(fired["rule"], fired["subject"], strict=True)) if fired else []
 
 
@@ -122,7 +122,7 @@ def test_bare_machines_join_a_platform_that_runs() -> None:
     machines = [platform.datacenter.machine(name) for name in names]
     install(platform, machines, at_s=20, apart_s=0)
     ran = platform.run()
-    assert len(ran.facts.columns("replog.member_blank")) == 0
+    assert len(ran.facts.view_columns("replog.member_blank")) == 0
     assert all(daemon.alive for machine in machines for daemon in machine.daemons)
     assert all(machine.used_bytes for machine in machines)
     assert platform.cell(PanguCell).masters.core.context.view.alive.all()

@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.retry import retry_setup
-from feitian_sim.runtime.service_error import CAPABILITY_EXPIRED, ServiceError, denial_code
+from feitian_sim.runtime.service_error import CAPABILITY_EXPIRED, ServiceError, choose_denial_code
 
 
 def run_setup(errors: list[ServiceError], codes: tuple[str, ...] | None, attempt_s: int = 0) -> list[float]:
@@ -45,4 +45,4 @@ def test_the_text_of_an_error_does_not_matter() -> None:
     [("denied", "expired", CAPABILITY_EXPIRED), ("denied", "revoked", "Forbidden"), ("remote", "expired", "Forbidden")],
 )
 def test_only_a_denial_for_expiry_has_its_code(kind: Any, text: str, code: str) -> None:
-    assert denial_code(CallError(kind, "tcp://r0/m0:1", text), "Forbidden") == code
+    assert choose_denial_code(CallError(kind, "tcp://r0/m0:1", text), "Forbidden") == code

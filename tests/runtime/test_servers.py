@@ -57,7 +57,7 @@ class Harness:
         self.guard = PlainGuard()
         self.kuafu = Kuafu(self.sim, self.datacenter, self.guard)
         self.owner = self.sim.owner("client")
-        self.client = self.kuafu.endpoint(self.owner, self.datacenter.machine("r0/m0"), 9001, Name("client"))
+        self.client = self.kuafu.open_endpoint(self.owner, self.datacenter.machine("r0/m0"), 9001, Name("client"))
         self.answers: list[tuple[int, object]] = []
 
     def process(self, machine: str) -> ServerProcess:

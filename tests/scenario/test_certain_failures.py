@@ -19,7 +19,7 @@ from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import Scenario, build, load, load_text
 from feitian_sim.scenario.lint.times import is_positive_duration
 from feitian_sim.scenario.platform import wiring
-from feitian_sim.scenario.source.schema_walk import annotation_of, branches
+from feitian_sim.scenario.source.schema_walk import list_branches, rebuild_annotation
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import TEST_DATA
 
@@ -122,7 +122,7 @@ def test_large_records_are_loaded_in_smaller_batches():
 
 
 def _fields(annotation: Any, seen: set[type[BaseModel]]) -> Iterator[tuple[str, FieldInfo]]:
-    for branch in branches(annotation):
+    for branch in list_branches(annotation):
         if branch.model is None:
             for item in get_args(branch.annotation):
                 yield from _fields(item, seen)
@@ -132,13 +132,13 @@ def _fields(annotation: Any, seen: set[type[BaseModel]]) -> Iterator[tuple[str, 
                 # The validator of faults requires ``every`` to be above ``jitter``.
                 if not (issubclass(branch.model, Fault) and name == "every"):
                     yield name, field
-                yield from _fields(annotation_of(field), seen)
+                yield from _fields(rebuild_annotation(field), seen)
 
 
 def _may_be_zero(field: FieldInfo) -> bool:
     """Whether the field is a duration, or a distribution of durations, that accepts 0s."""
-    annotation = annotation_of(field)
-    if any(branch.model is Bathtub for branch in branches(annotation)):
+    annotation = rebuild_annotation(field)
+    if any(branch.model is Bathtub for branch in list_branches(annotation)):
         parts = (annotation, *get_args(annotation))
         return not any(isinstance(item, AfterValidator) for part in parts for item in get_args(part))
     return "format_duration" in repr(annotation) and not is_positive_duration(field)
@@ -261,5 +261,7 @@ def test_a_policy_that_breaks_its_own_rule_is_still_found(monkeypatch: pytest.Mo
 def test_a_check_leaves_a_replica_of_each_chunk_in_the_core(replicas: int):
     """With r replicas, at most r - 1 of the 12 servers may stay down."""
     generator = TrialGenerator(load(PG4, [f"pangu.replicas={replicas}", "check={_replace: true}", "duration=1m"]))
-    in_core = [sum(name.startswith("r") for name in generator.trial(seed, triggers=False).core) for seed in range(20)]
+    in_core = [
+        sum(name.startswith("r") for name in generator.draw_trial(seed, triggers=False).core) for seed in range(20)
+    ]
     assert min(in_core) == 12 - (replicas - 1)

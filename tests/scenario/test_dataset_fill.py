@@ -70,7 +70,7 @@ sweep: {cluster.racks: [5, 10, 20]}
 
 def test_a_resolved_scenario_keeps_the_fill(file: Path) -> None:
     loaded = load(file)
-    file.write_text(loaded.resolved_yaml())
+    file.write_text(loaded.format_resolved_yaml())
     assert load(file).config_hash == loaded.config_hash
     assert _bytes(load(file, ["cluster.racks=16"])) == 2 * _BYTES
 

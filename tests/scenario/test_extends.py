@@ -36,9 +36,9 @@ def test_mappings_merge_and_lists_are_replaced(folder: Path) -> None:
 def test_positions_point_to_the_file_in_which_a_value_stands(folder: Path) -> None:
     (folder / "s.yaml").write_text("extends: shared/base.yaml\nfaults: [{kind: c}]\n")
     source, _ = read_extended(Path("s.yaml"))
-    assert source.value(("cluster", "racks")) == Position("shared/base.yaml", 3, 10)
-    assert source.value(("faults", 0, "kind")) == Position("s.yaml", 2, 17)
-    assert source.value(("faults", 1, "kind")) == Position("s.yaml", 2, 9)
+    assert source.locate_value(("cluster", "racks")) == Position("shared/base.yaml", 3, 10)
+    assert source.locate_value(("faults", 0, "kind")) == Position("s.yaml", 2, 17)
+    assert source.locate_value(("faults", 1, "kind")) == Position("s.yaml", 2, 9)
 
 
 def test_another_kind_replaces_the_whole_mapping(folder: Path) -> None:

@@ -173,7 +173,7 @@ def test_tables_of_different_weights_share_a_map(tmp_path, calls):
 def test_a_large_layout_is_freed_before_the_next_is_placed(tmp_path, calls, monkeypatch):
     path = write_scenario(tmp_path)
     monkeypatch.setattr(layouts, "_MAX_SPARE_BYTES", 1)
-    monkeypatch.setattr(layouts, "max_jobs", lambda *_, **__: 10**6)
+    monkeypatch.setattr(layouts, "estimate_max_jobs", lambda *_, **__: 10**6)
     for policy in ("hdfs", "hdfs", "random", "hdfs"):
         build(replace(load(path, [f"pangu.placement={policy}"]), reuses_layout=True))
         assert len(layouts._kept) == 1

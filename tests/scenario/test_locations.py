@@ -12,7 +12,7 @@ from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kuafu import Kuafu
 from feitian_sim.scenario import ScenarioProblems, build, load_text
 from feitian_sim.scenario.load_kinds import KINDS
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 from tests.tools.accuracy.load_scenarios import TEMPLATES
 
 #: Round trips: 20 ms between z0 and z1, 60 ms between z0 and z2, and 40 ms between z1 and z2.
@@ -71,7 +71,7 @@ def test_a_plain_read_stays_in_the_zone_of_its_client(clients_on: str):
     ],
 )
 def test_the_first_leader_keeps_the_servers_spread(settings: list[str], servers: str):
-    assert roles(load(*settings).scenario)["nuwa.server"] == tuple(servers.split())
+    assert assign_roles(load(*settings).scenario)["nuwa.server"] == tuple(servers.split())
 
 
 @pytest.mark.slow
@@ -115,13 +115,13 @@ def test_every_kind_of_load_places_its_clients_or_rejects_the_key(kind, monkeypa
             load(*settings)
         return
     endpoints: Counter[str] = Counter()
-    open_endpoint = Kuafu.endpoint
+    open_endpoint = Kuafu.open_endpoint
 
     def count_endpoint(kuafu, owner, machine, port, credential):
         endpoints[machine.name] += 1
         return open_endpoint(kuafu, owner, machine, port, credential)
 
-    monkeypatch.setattr(Kuafu, "endpoint", count_endpoint)
+    monkeypatch.setattr(Kuafu, "open_endpoint", count_endpoint)
     build(load(*settings)).run()
     # Each machine has the same agents. Taking all machines in turn would give the second at least as many as the third.
     assert endpoints["clients/m2"] > endpoints["clients/m1"]
@@ -149,4 +149,4 @@ def test_an_impossible_location_is_an_error_that_says_what_to_do(settings: list[
 @pytest.mark.parametrize(("clients_on", "is_always_healed"), [("{rack: r0}", True), ("{zone: z0}", False)])
 def test_a_check_heals_the_servers_on_which_clients_run(clients_on: str, is_always_healed: bool):
     generator = TrialGenerator(load(WRITES, f"load[0].clients_on={clients_on}", "duration=5m", "check={}"))
-    assert all("r0/m1" in generator.trial(seed, triggers=False).core for seed in range(15)) == is_always_healed
+    assert all("r0/m1" in generator.draw_trial(seed, triggers=False).core for seed in range(15)) == is_always_healed

@@ -13,7 +13,7 @@ import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.lint.batched_limits import check_memory, max_jobs
+from feitian_sim.scenario.lint.batched_limits import check_memory, estimate_max_jobs
 
 LARGE = """\
 name: m
@@ -65,7 +65,7 @@ def test_the_api_rejects_a_run_before_the_platform_is_built(large: Path, limit_m
 @pytest.mark.parametrize(("limit", "jobs"), [(container(20 << 30), 2), (ulimit(10 << 30), 7), (ulimit(8 << 30), 0)])
 def test_jobs_share_a_container_but_not_a_ulimit(limit: MemoryLimit, jobs: int, limit_memory):
     limit_memory(MemoryLimit(64 << 30, "this machine"), limit)
-    assert max_jobs(load_text(LARGE).scenario) == jobs
+    assert estimate_max_jobs(load_text(LARGE).scenario) == jobs
 
 
 @linux_only

@@ -12,14 +12,14 @@ import pytest
 
 from feitian_sim.api.inputs import Call
 from feitian_sim.experiments.settings import list_settings
-from feitian_sim.experiments.studies.study import axes_of, points_of
+from feitian_sim.experiments.studies.study import expand_axes, resolve_axes
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load, load_text
-from feitian_sim.scenario.load import Loaded, settings_written
+from feitian_sim.scenario.load import Loaded, merge_settings
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.resolved import compute_overrides, dump_data
 from feitian_sim.scenario.source.layers import KeySchema
-from feitian_sim.scenario.source.overrides import key_path, split_axes
+from feitian_sim.scenario.source.overrides import parse_key_path, split_axes
 from feitian_sim.scenario.source.parse import parse
 
 CASE = """
@@ -63,7 +63,11 @@ def nest(settings: dict[str, Any]) -> dict[str, Any]:
 
 def flatten(fragment: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
     for key, value in fragment.items():
-        if isinstance(value, dict) and value and not KeySchema(Scenario, key_path(prefix + key)).is_one_value(value):
+        if (
+            isinstance(value, dict)
+            and value
+            and not KeySchema(Scenario, parse_key_path(prefix + key)).is_one_value(value)
+        ):
             yield from flatten(value, f"{prefix}{key}.")
         else:
             yield prefix + key, value
@@ -91,9 +95,9 @@ def resolve_by_every_route(base: Loaded, settings: dict[str, Any]) -> dict[str, 
         "set": lambda: override(options),
         "nested": lambda: override(fragment),
         "dotted": lambda: override(dict(flatten(fragment))),
-        "vary": lambda: override(points_of(axes)[0].overrides),
-        "sweep": lambda: override(points_of(axes_of(swept, {}))[0].overrides),
-        "knobs": lambda: load(Call(settings_written(base, list(flatten(fragment))), None).origin, lint=False).scenario,
+        "vary": lambda: override(expand_axes(axes)[0].overrides),
+        "sweep": lambda: override(expand_axes(resolve_axes(swept, {}))[0].overrides),
+        "knobs": lambda: load(Call(merge_settings(base, list(flatten(fragment))), None).origin, lint=False).scenario,
     }
     resolved: dict[str, Any] = {}
     for name, route in routes.items():
@@ -131,7 +135,7 @@ def test_a_random_fragment_resolves_identically_by_every_route(case):
 def test_repeating_a_value_keeps_the_preset(case, settings):
     base = load(case)
     resolved = resolve_by_every_route(base, settings)
-    assert resolved == base.resolved_data()
+    assert resolved == base.dump_resolved_data()
     assert resolved["pangu"]["repair"]["delay"] == "10m"
     assert resolved["pangu"]["placement"] == {"kind": "crush", "balancer": True}
 
@@ -182,12 +186,12 @@ def test_stating_one_key_keeps_the_defaults_of_its_section(case):
 def test_a_stored_variant_is_reproduced(placements):
     base = load_text(CASE)
     variant = load_text(CASE, overrides=[f"pangu.placement={placement}" for placement in placements])
-    overrides = compute_overrides(base.resolved_data(), variant.scenario)
-    assert load_text(base.resolved_yaml(), overrides=overrides).config_hash == variant.config_hash
+    overrides = compute_overrides(base.dump_resolved_data(), variant.scenario)
+    assert load_text(base.format_resolved_yaml(), overrides=overrides).config_hash == variant.config_hash
 
 
 def test_studies_see_the_keys_within_a_mapping(case):
     loaded = load(case, ["pangu={repair: {per_server: 2}}", "sweep={pangu.repair.per_server: [1, 3]}"], lint=False)
     origins = {setting.key: setting.origin for setting in list_settings(loaded, loaded.preset_keys)}
     assert origins["pangu.repair.delay"] == "preset ceph"
-    assert axes_of(loaded, {}) == {"pangu.repair.per_server": ("2",)}
+    assert resolve_axes(loaded, {}) == {"pangu.repair.per_server": ("2",)}

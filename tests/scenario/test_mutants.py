@@ -66,4 +66,4 @@ def test_any_value_anywhere_is_taken_or_rejected_with_a_line(number: int, odd: A
         loaded, problems = outcome(flow(mutant))
         assert all(problem.position.line == 1 for problem in problems), (path, problems)
         if loaded is not None:
-            assert load_text(loaded.resolved_yaml()).scenario == loaded.scenario, path
+            assert load_text(loaded.format_resolved_yaml()).scenario == loaded.scenario, path

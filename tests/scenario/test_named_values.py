@@ -41,7 +41,7 @@ def test_an_extending_file_changes_one_value_or_the_whole_preset(tmp_path: Path,
     (tmp_path / "base.yaml").write_text(BASE.replace("ssd-1tb", base), encoding="utf-8")
     loaded = load_text(f"extends: base.yaml\ncluster: {{machine: {{disk: {own}}}}}", tmp_path)
     assert loaded.scenario.cluster.machine.disk == SLOW_SSD
-    assert DiskConfig(**loaded.resolved_data()["cluster"]["machine"]["disk"]) == SLOW_SSD
+    assert DiskConfig(**loaded.dump_resolved_data()["cluster"]["machine"]["disk"]) == SLOW_SSD
 
 
 def test_one_value_of_a_variation_a_mix_a_popularity_and_a_policy_changes():

@@ -11,7 +11,7 @@ import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text, model
 from feitian_sim.scenario.reference.explain import explain
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.echo.subsystem import ECHO
 
@@ -45,10 +45,10 @@ def test_a_new_subsystem_runs_from_a_file_under_faults(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_in_the_platforms_own_table_it_needs_no_other_line(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(model, "SUBSYSTEMS", TABLE)
-    monkeypatch.setattr(model, "scenario_model", model.scenario_model.__wrapped__)
-    assert model.platform_model().model_fields["echo"].description == ECHO.description
+    monkeypatch.setattr(model, "build_scenario_model", model.build_scenario_model.__wrapped__)
+    assert model.build_platform_model().model_fields["echo"].description == ECHO.description
     assert explain("echo.session").default == "4s"
-    assert "echo" in scenario_schema()["properties"]
+    assert "echo" in build_scenario_schema()["properties"]
 
 
 @pytest.mark.slow
@@ -57,7 +57,7 @@ def test_its_leader_is_replaced_and_its_invariant_evaluated() -> None:
     leader = platform.context.leaders["echo.server"]
     first = leader()
     ran = platform.run()
-    affected = ran.facts.columns("faults.started")["target"].tolist()
+    affected = ran.facts.view_columns("faults.started")["target"].tolist()
     assert affected[0] == f"echo.server@{first}"
     assert leader() is not None
     assert platform.checker is not None

@@ -9,14 +9,14 @@ from typing import Any, get_args, get_origin
 import pytest
 
 from feitian_sim.api.inputs import Call
-from feitian_sim.experiments.studies.study import study_of
+from feitian_sim.experiments.studies.study import build_study
 from feitian_sim.kernel.settings.merge import PRESET
 from feitian_sim.kernel.settings.presets import expand_preset
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.layers import is_one_value
 from feitian_sim.scenario.source.overrides import merge_value
-from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names
+from feitian_sim.scenario.source.schema_walk import Branch, index_fields, list_branches, rebuild_annotation
 
 CASE = """
 name: targets
@@ -36,7 +36,7 @@ def name_model(model: type) -> str:
 
 def list_mappings(annotation: Any, field: str) -> Iterator[tuple[str, Branch]]:
     """Yield the mapping types in the annotation of a field, each with its name, without entering models."""
-    for branch in branches(annotation):
+    for branch in list_branches(annotation):
         origin = get_origin(branch.annotation)
         if branch.model:
             yield name_model(branch.model), branch
@@ -50,8 +50,8 @@ def list_mappings(annotation: Any, field: str) -> Iterator[tuple[str, Branch]]:
 def list_all_mappings() -> Iterator[tuple[str, Branch]]:
     models = [Scenario]
     for model in models:
-        for key, field in field_names(model).items():
-            for name, branch in list_mappings(annotation_of(field), f"{name_model(model)}.{key}"):
+        for key, field in index_fields(model).items():
+            for name, branch in list_mappings(rebuild_annotation(field), f"{name_model(model)}.{key}"):
                 yield name, branch
                 if branch.model and branch.model not in models:
                     models.append(branch.model)
@@ -65,8 +65,8 @@ def test_every_mapping_type_is_classified() -> None:
 
 def test_the_mappings_beside_a_preset_are_values() -> None:
     for model in {branch.model for _, branch in list_all_mappings() if branch.model}:
-        for key, field in field_names(model).items() if PRESET in model.model_fields else ():
-            assert all(is_one_value(branch) for _, branch in list_mappings(annotation_of(field), key)), (model, key)
+        for key, field in index_fields(model).items() if PRESET in model.model_fields else ():
+            assert all(is_one_value(branch) for _, branch in list_mappings(rebuild_annotation(field), key)), (model, key)
     presets = {"mail": {"read": 1, "size": {"kind": "empirical", "values": [1, 2], "weights": [9, 1]}}}
     size = {"kind": "empirical", "values": [3, 4]}
     assert expand_preset({PRESET: "mail", "size": size}, presets) == {PRESET: None, "read": 1, "size": size}
@@ -83,7 +83,7 @@ def test_the_mappings_beside_a_preset_are_values() -> None:
 def test_a_point_replaces_the_target(axis: str, tmp_path: Path) -> None:
     file = tmp_path / "case.yaml"
     file.write_text(CASE + axis, encoding="utf-8")
-    variants = study_of("compare", file, (), {}, None, None, ()).variants.values()
+    variants = build_study("compare", file, (), {}, None, None, ()).variants.values()
     assert [variant.data["faults"][0]["target"] for variant in variants] == [{"machine": "r5/m1"}, RACK]
 
 

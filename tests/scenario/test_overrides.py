@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.scenario.model import platform_model
-from feitian_sim.scenario.source.overrides import apply, key_path
+from feitian_sim.scenario.model import build_platform_model
+from feitian_sim.scenario.source.overrides import apply, parse_key_path
 from feitian_sim.scenario.source.parse import parse
 
 TEXT = "cluster: {racks: 3}\npangu: ~\nload: [{kind: write}, {kind: read}]\nplacement: hdfs\n"
@@ -28,12 +28,12 @@ TEXT = "cluster: {racks: 3}\npangu: ~\nload: [{kind: write}, {kind: read}]\nplac
 )
 def test_any_key_can_be_set(override: str, key: tuple[Any, ...], value: Any) -> None:
     source, _ = parse(TEXT, "s.yaml")
-    assert apply(source, [override], platform_model()) == []
+    assert apply(source, [override], build_platform_model()) == []
     found: Any = source.data
     for part in key:
         found = found[part]
     assert found == value
-    assert str(source.value(key)) == f"--set {override.partition('=')[0]}"
+    assert str(source.locate_value(key)) == f"--set {override.partition('=')[0]}"
 
 
 @pytest.mark.parametrize(
@@ -53,18 +53,18 @@ def test_any_key_can_be_set(override: str, key: tuple[Any, ...], value: Any) -> 
 )
 def test_what_cannot_be_set_is_rejected(override: str, message: str) -> None:
     source, _ = parse(TEXT, "s.yaml")
-    problems = apply(source, [override, "cluster.racks=9"], platform_model())
+    problems = apply(source, [override, "cluster.racks=9"], build_platform_model())
     assert [message in str(problem) for problem in problems] == [True]
     assert source.data["cluster"]["racks"] == 9
 
 
 def test_the_rest_of_the_file_keeps_its_positions() -> None:
     source, _ = parse(TEXT, "s.yaml")
-    apply(source, ["load[1].kind=append"], platform_model())
-    assert str(source.value(("load", 0, "kind"))) == "s.yaml:3:15"
+    apply(source, ["load[1].kind=append"], build_platform_model())
+    assert str(source.locate_value(("load", 0, "kind"))) == "s.yaml:3:15"
 
 
 def test_key_paths() -> None:
-    assert key_path("faults[0].target.rack") == ("faults", 0, "target", "rack")
-    assert key_path('sweep["a.b"]') == ("sweep", "a.b")
-    assert key_path("a b") is None
+    assert parse_key_path("faults[0].target.rack") == ("faults", 0, "target", "rack")
+    assert parse_key_path('sweep["a.b"]') == ("sweep", "a.b")
+    assert parse_key_path("a b") is None

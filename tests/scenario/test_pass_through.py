@@ -166,8 +166,8 @@ _measure_built_in = cache(_measure)
 def _measure_with(own: type[Any], text: str, *settings: str) -> dict[str, str]:
     """Run with ``own`` in place of the word CLASS in the settings."""
     classes = SessionClasses()
-    with classes.active():
-        return _measure(text, *(setting.replace("CLASS", f"'{classes.reference(own)}'") for setting in settings))
+    with classes.activate():
+        return _measure(text, *(setting.replace("CLASS", f"'{classes.register(own)}'") for setting in settings))
 
 
 def _measure_pass_through(base: type[Any], methods: Iterable[str], text: str, *settings: str) -> dict[str, str]:
@@ -200,7 +200,7 @@ def _list_models(name: str) -> list[str]:
 
 def test_every_component_and_policy_has_a_scenario() -> None:
     assert set(SCENARIOS) == {*COMPONENTS, *CHOICES}
-    assert set(SECTIONS) == {section.policy_base() for section in WithOwnPolicy.__subclasses__()}
+    assert set(SECTIONS) == {section.get_policy_base() for section in WithOwnPolicy.__subclasses__()}
 
 
 @pytest.mark.slow

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.pangu.metrics.core import latency_s
+from feitian_sim.pangu.metrics.core import measure_latency_s
 from feitian_sim.scenario import ScenarioProblems, build, load_text
 from feitian_sim.scenario.source.extends import PRESETS
 
@@ -70,7 +70,7 @@ def test_an_unknown_preset_lists_the_known_ones():
 def test_repair_starts_after_the_products_timeout(preset: str, wait_s: float):
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m1}}]"
     tables = build(load(preset, "pangu.model=batched", loss)).run().tables
-    assert tables.column("pangu.repair", "started_s").min() - 60 == pytest.approx(wait_s, abs=7)
+    assert tables.read_column("pangu.repair", "started_s").min() - 60 == pytest.approx(wait_s, abs=7)
 
 
 #: The documented wait for a silent server, in seconds. Ceph: osd_heartbeat_grace and up to one osd_heartbeat_interval;
@@ -101,10 +101,10 @@ def test_every_operation_waits_for_a_silent_server_as_long_as_in_the_product(pre
     low_s, high_s = STALLS_S[preset]
     for op in ("block-write", "block-read", "append", "write", "read"):
         # The operation itself takes less than a second.
-        assert low_s <= latency_s(op, tables).longest() <= high_s + 1, op
+        assert low_s <= measure_latency_s(op, tables).compute_max() <= high_s + 1, op
     # A read that goes on to another replica has paused, too.
     paused = tables.columns("pangu.client_paused")
-    for load_name in set(tables.column("pangu.operation", "load").tolist()) - {""}:
+    for load_name in set(tables.read_column("pangu.operation", "load").tolist()) - {""}:
         assert low_s <= paused["pause_s"][paused["load"] == load_name].max(initial=0) <= high_s + 1, load_name
 
 
@@ -127,7 +127,7 @@ def test_the_warning_and_the_note_about_the_minimum_agree_with_the_run(op: str, 
     ]
     loaded = load_text(f"extends: ceph{SILENT_SERVER}", overrides=settings)
     result = build(loaded).run()
-    ended_s = result.tables.settled("pangu.operation", ok=True).get("time_s", [0])
+    ended_s = result.tables.select_after_warmup("pangu.operation", ok=True).get("time_s", [0])
     assert (max(ended_s) > 80) == continues
     assert any("min_pieces" in warning.message for warning in loaded.warnings) == warns
     assert ("no-spare-server" in [diagnostic.code for diagnostic in result.diagnostics]) != continues

@@ -18,9 +18,9 @@ from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.reference.explain import explain, keys
-from feitian_sim.scenario.reference.glossary import meanings
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.reference.explain import explain, list_scenario_keys
+from feitian_sim.scenario.reference.glossary import list_meanings
 from feitian_sim.scenario.renamed import KEYS, METRICS, POLICY_OPTIONS, REMOVED, REMOVED_METRICS, VALUES
 from tests.support.paths import TESTS
 from tests.tools.released_names import list_keys, list_metrics
@@ -34,14 +34,14 @@ def test_an_old_key_is_replaced_by_its_new_one(old: str, new: str) -> None:
     renamed = old.removesuffix(old.rpartition(".")[2]) + new
     assert explain(renamed).key == renamed
     with pytest.raises(ScenarioError) as found:
-        meanings(old)
+        list_meanings(old)
     assert str(found.value) == f"{old} was renamed to {renamed}"
 
 
 @pytest.mark.parametrize(("old", "new"), VALUES.items())
 def test_an_old_value_is_replaced_by_its_new_one(old: str, new: str) -> None:
     key, _, value = old.rpartition(".")
-    allowed = PROFILES if key == "check.profile" else keys(key) or explain(key).allowed.split(", ")
+    allowed = PROFILES if key == "check.profile" else list_scenario_keys(key) or explain(key).allowed.split(", ")
     assert new in allowed
     assert value not in allowed
 
@@ -49,19 +49,19 @@ def test_an_old_value_is_replaced_by_its_new_one(old: str, new: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(("old", "new"), METRICS.items())
 def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
-    ids = {*library().ids(), *DESIGN_ROWS, *(metric.name for metric in DURABILITY_METRICS)}
+    ids = {*build_metric_table().list_ids(), *DESIGN_ROWS, *(metric.name for metric in DURABILITY_METRICS)}
     assert new in ids
     assert old not in ids
     with pytest.raises(ScenarioError, match=f"was renamed to '{new}'$"):
-        meanings(old)
+        list_meanings(old)
     with pytest.raises(ValueError, match=f"was renamed to '{new}'$"):
-        parse_expectation(f"{old} == 0", library())
+        parse_expectation(f"{old} == 0", build_metric_table())
 
 
 @pytest.mark.parametrize("old", REMOVED_METRICS)
 def test_a_removed_metric_is_an_error_with_its_remedy(old: str) -> None:
     with pytest.raises(ValueError, match=r"was removed: .*(design\.\w+|pangu\.copy_usage|\w+\.leaderless_s)"):
-        parse_expectation(f"{old} == 0", library())
+        parse_expectation(f"{old} == 0", build_metric_table())
 
 
 @pytest.mark.parametrize("metric", ["durability.nines", "durability.lost_bytes", "durability.repair_read_bytes"])
@@ -84,10 +84,10 @@ def test_every_name_of_the_last_release_exists_or_has_a_replacement() -> None:
     for name in sorted(released - list_keys() - list_metrics() - {*KEYS, *REMOVED, *METRICS, *REMOVED_METRICS}):
         if name.partition(".")[0] in REMOVED:
             with pytest.raises(ScenarioError, match="was removed: "):
-                meanings(name)
+                list_meanings(name)
             continue
         # A key that several sections share may now be listed under another path.
-        assert name.endswith(tuple(POLICY_OPTIONS)) or meanings(name)
+        assert name.endswith(tuple(POLICY_OPTIONS)) or list_meanings(name)
 
 
 @pytest.mark.slow
@@ -106,7 +106,7 @@ def test_a_removed_key_is_an_error_with_its_remedy(key: str) -> None:
     with pytest.raises(ScenarioProblems, match=remedy):
         load_text(BASE + f"sweep: {{{key}: [1, 2]}}")
     with pytest.raises(ScenarioError, match=f"{remedy}$"):
-        meanings(key)
+        list_meanings(key)
 
 
 @pytest.mark.parametrize(

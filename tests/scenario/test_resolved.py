@@ -15,11 +15,11 @@ FULL = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 @pytest.mark.slow
 def test_the_dump_loads_to_the_same_model_and_hash() -> None:
     first = load_text(FULL)
-    again = load_text(first.resolved_yaml())
+    again = load_text(first.format_resolved_yaml())
     assert again.scenario == first.scenario
     assert again.config_hash == first.config_hash
-    assert again.resolved_yaml() == first.resolved_yaml()
-    assert "replace_after: null" in first.resolved_yaml()
+    assert again.format_resolved_yaml() == first.format_resolved_yaml()
+    assert "replace_after: null" in first.format_resolved_yaml()
 
 
 def test_the_hash_is_of_all_that_decides_the_numbers() -> None:

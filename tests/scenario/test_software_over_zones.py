@@ -16,8 +16,8 @@ from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.runtime.packages.messages import SeekPiece
 from feitian_sim.runtime.packages.tracker import Tracker
 from feitian_sim.scenario import Loaded, build, load, load_text
-from feitian_sim.scenario.roles import roles
-from feitian_sim.services.ecs.placement import Capacity, HostTable, Need, PlacementGroup, Placer, policy_from
+from feitian_sim.scenario.roles import assign_roles
+from feitian_sim.services.ecs.placement import Capacity, HostTable, Need, PlacementGroup, Placer, resolve_policy
 from tests.support.paths import REPOSITORY
 
 _CHECK = REPOSITORY / "scenarios" / "check" / "zones.yaml"
@@ -54,7 +54,7 @@ def test_lint_and_the_run_place_servers_alike():
     for role, zones in (("nuwa.server", [0, 1, 2, 0, 1]), ("pangu.master", [0, 1, 2])):
         machines = context.machines(role)[: len(zones)]
         assert [machine.zone for machine in machines] == zones
-        assert tuple(machine.name for machine in machines) == roles(loaded.scenario)[role][: len(zones)]
+        assert tuple(machine.name for machine in machines) == assign_roles(loaded.scenario)[role][: len(zones)]
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,7 @@ def test_the_bytes_of_reads_stay_in_their_zone(body: str):
     pangu = "pangu: {spread: {zone: 1}, dataset: {bytes: 1GiB, file_size: 64MiB}}\n"
     platform = build(_loaded(pangu + body, duration="30s"))
     platform.run()
-    traffic = platform.datacenter.network.traffic()
+    traffic = platform.datacenter.network.sum_traffic_bytes()
     assert traffic["disk-read"] > 5e8
     assert traffic["zone"] < 0.1 * traffic["disk-read"]
 
@@ -110,7 +110,7 @@ def _placer(zones: list[int]) -> Placer:
     hosts = HostTable()
     for number, zone in enumerate(zones):
         hosts.add(f"m{number}", f"r{number}", Capacity(8000, 32 * GIB), zone=zone)
-    return Placer(hosts, policy_from("first-fit"), Simulation(seed=1).stream("placement"))
+    return Placer(hosts, resolve_policy("first-fit"), Simulation(seed=1).stream("placement"))
 
 
 def test_read_replicas_do_not_push_a_standby_into_the_zone_of_its_primary():
@@ -134,8 +134,8 @@ ecs: {placement: first-fit}
 rds: {databases: [{name: bank, cores: 1, memory: 1GiB, replicas: 2, dataset: {kind: bank}}]}
 """
     facts = build(_loaded(body, duration="30s")).run().facts
-    assert {_zone(machine) for machine in facts.columns("fuxi.partition_moved")["machine"]} == {0, 1, 2}
-    assert {_zone(host) for host in facts.columns("ecs.instance_placed")["host"]} == {0, 1, 2}
+    assert {_zone(machine) for machine in facts.view_columns("fuxi.partition_moved")["machine"]} == {0, 1, 2}
+    assert {_zone(host) for host in facts.view_columns("ecs.instance_placed")["host"]} == {0, 1, 2}
 
 
 def test_a_package_comes_from_a_peer_in_the_own_zone():
@@ -156,7 +156,7 @@ def test_a_zone_stays_out_only_within_the_budget(overrides: list[str], stays_out
     drawn = {
         (line["kind"], "duration" not in line, line["target"]["zone"])
         for seed in range(60)
-        for line in generator.trial(seed, triggers=False).faults
+        for line in generator.draw_trial(seed, triggers=False).faults
         if line["kind"].startswith("zone-")
     }
     assert len({(kind, zone) for kind, is_permanent, zone in drawn if not is_permanent}) == 6
@@ -169,6 +169,6 @@ def test_a_write_enters_each_other_zone_once():
     body = "pangu: {spread: {zone: 1}}\nload: [{kind: write, file_size: 64MiB, clients: 3, think: 2s}]"
     platform = build(_loaded(body, duration="30s"))
     platform.run()
-    traffic = platform.datacenter.network.traffic()
+    traffic = platform.datacenter.network.sum_traffic_bytes()
     # A crossing uses the links of two zones.
     assert traffic["zone"] / 2 == pytest.approx(2 * traffic["disk-write"] / 3, rel=0.03)

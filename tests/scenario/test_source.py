@@ -32,14 +32,14 @@ def test_values_are_those_of_yaml_1_2() -> None:
 def test_every_key_and_value_has_its_position() -> None:
     source, _ = parse("a: 1\nfaults:\n  - {kind: x, target: {rack: r3}}\n  - kind: y\n", "t")
     assert source.key(("faults", 0, "target", "rack")) == Position("t", 3, 24)
-    assert source.value(("faults", 0, "target", "rack")) == Position("t", 3, 30)
+    assert source.locate_value(("faults", 0, "target", "rack")) == Position("t", 3, 30)
     assert source.key(("faults", 1)) == Position("t", 4, 5)
-    assert source.value(("faults", 1, "missing")) == Position("t", 4, 5)
+    assert source.locate_value(("faults", 1, "missing")) == Position("t", 4, 5)
 
 
 def test_columns_count_characters() -> None:
     source, _ = parse("飞天: {b: 1}\n", "t")
-    assert source.value(("飞天", "b")) == Position("t", 1, 9)
+    assert source.locate_value(("飞天", "b")) == Position("t", 1, 9)
 
 
 def test_a_key_given_twice_is_reported_with_both_positions() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, build, load_text
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 from tests.support.scenario.queue import QUEUE, queue
 
 
@@ -22,16 +22,16 @@ def test_how_often_is_sampled_does_not_reach_the_digest() -> None:
     often = build(queue(overrides=["sample_every=1s"])).run()
     seldom = build(queue()).run()
     assert often.digest == seldom.digest
-    assert len(often.facts.columns("hardware.traffic")["time_s"]) > len(
-        seldom.facts.columns("hardware.traffic")["time_s"]
+    assert len(often.facts.view_columns("hardware.traffic")["time_s"]) > len(
+        seldom.facts.view_columns("hardware.traffic")["time_s"]
     )
 
 
 def test_samples_are_taken_at_the_start_at_every_interval_and_at_the_end() -> None:
     ran = build(queue(overrides=["sample_every=30s"])).run()
-    times = sorted(set(ran.facts.columns("hardware.traffic")["time_s"].tolist()))
+    times = sorted(set(ran.facts.view_columns("hardware.traffic")["time_s"].tolist()))
     assert times == [0.0, 30.0, 60.0, 90.0, 100.0]
-    assert sorted(set(ran.facts.columns("hardware.disk_use")["time_s"].tolist())) == [0.0, 100.0]
+    assert sorted(set(ran.facts.view_columns("hardware.disk_use")["time_s"].tolist())) == [0.0, 100.0]
 
 
 def test_the_event_digest_is_there_when_requested() -> None:
@@ -109,4 +109,4 @@ def test_roles_are_those_of_the_running_cell() -> None:
     running: dict[str, list[str]] = {}
     for daemon in build(loaded).daemons:
         running.setdefault(daemon.role, []).append(daemon.machine.name)
-    assert {role: list(machines) for role, machines in roles(loaded.scenario).items()} == running
+    assert {role: list(machines) for role, machines in assign_roles(loaded.scenario).items()} == running

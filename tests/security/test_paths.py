@@ -298,7 +298,7 @@ def test_the_folder_of_a_check_is_confined(site: Site):
         TrialGenerator(load(site.root / "queue.yaml", ["check={}", "duration=10s"]), "none"),
         Finding(0, "G6"),
     )
-    write = partial(keep, generator, Shrunk(generator.trial(0), finding), finding, site.out)
+    write = partial(keep, generator, Shrunk(generator.draw_trial(0), finding), finding, site.out)
     path = write().path
     plant(path, lambda path: path.hardlink_to(site.secret))
     write()

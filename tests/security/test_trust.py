@@ -19,7 +19,7 @@ from feitian_sim.cli import dayu, main
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import feitian, invoke
 from feitian_sim.experiments.runs.task import run_task
-from feitian_sim.experiments.studies.study import SOURCE, study_of
+from feitian_sim.experiments.studies.study import SOURCE, build_study
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario import build, load
@@ -280,10 +280,10 @@ def test_code_is_announced_once_and_before_it_runs(tmp_path: Path, capsys: pytes
 
 def test_a_worker_has_the_trust_level_of_its_parent(tmp_path: Path):
     scenario, marker = with_code(tmp_path)
-    study = study_of("sweep", scenario, (), {"pangu.replicas": ("2",)}, None, None, ())
+    study = build_study("sweep", scenario, (), {"pangu.replicas": ("2",)}, None, None, ())
     marker.unlink()
     with use_trust(Trust.NONE):
-        task = study.tasks(tmp_path)[0]
+        task = study.create_tasks(tmp_path)[0]
     assert "pass --trust" in str(run_task(task))
     assert not marker.exists()
 

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.rds.config import RdsClientConfig
 from tests.support.paths import REPOSITORY
 from tests.support.services.instance_harness import InstanceHarness
@@ -49,28 +49,28 @@ def oss(**config: Any) -> OssHarness:
 def test_oss_rejects_what_finds_no_thread_and_the_policy_limits_the_retries(client, rejected, retries):
     harness = oss(admission=ONE, client=client)
     objects = harness.objects()
-    codes = harness.do(*(code_of(objects.head("photos", "missing")) for _ in range(4)))
+    codes = harness.do(*(code_of(objects.head_object("photos", "missing")) for _ in range(4)))
     assert sorted(codes) == ["NoSuchKey"] * (4 - rejected) + ["ServiceUnavailable"] * rejected
-    assert harness.kuafu.counters("oss").retries == retries
+    assert harness.kuafu.get_counters("oss").retries == retries
 
 
 def test_the_deadline_of_oss_bounds_all_parts_of_an_object_together():
     """Each of the 25 parts takes 14 ms for its digest alone, one after the other."""
     harness = oss(client={"deadline": "200ms", "parallel": 1})
-    steps = harness.objects().put("photos", "a", content_of("a", 200 * MIB))
+    steps = harness.objects().put("photos", "a", create_content("a", 200 * MIB))
     assert harness.do(timed(harness.sim, steps)) == [("RequestTimeout", 200 * MS)]
 
 
 def test_a_put_that_timed_out_is_uncertain_although_its_retry_was_rejected():
     harness = oss(admission=ONE, digest_rate="1MB/s", client={"attempt_timeout": "50ms", "attempts": 2, "backoff": "1us"})
-    assert harness.do(code_of(harness.objects().put("photos", "a", content_of("a", 100_000)))) == ["RequestTimeout"]
+    assert harness.do(code_of(harness.objects().put("photos", "a", create_content("a", 100_000)))) == ["RequestTimeout"]
 
 
 def test_an_open_circuit_of_oss_sends_nothing_and_lets_time_pass():
     harness = oss(admission=ONE, client={"attempts": 1, "circuit_breaker": {"window": 2}})
     objects = harness.objects()
-    harness.do(*(code_of(objects.head("photos", "missing")) for _ in range(4)))
-    assert harness.do(timed(harness.sim, objects.head("photos", "missing"))) == [("ServiceUnavailable", MS)]
+    harness.do(*(code_of(objects.head_object("photos", "missing")) for _ in range(4)))
+    assert harness.do(timed(harness.sim, objects.head_object("photos", "missing"))) == [("ServiceUnavailable", MS)]
 
 
 def database_client(harness: RdsHarness, **policy: Any) -> Any:
@@ -145,10 +145,10 @@ def test_odps_rejects_statements_and_gives_up_at_its_deadline(config, codes):
 @pytest.mark.slow
 def test_the_file_of_a_trial_has_the_policies_that_were_drawn_inside_a_list(tmp_path):
     generator = TrialGenerator(load(REPOSITORY / "scenarios" / "check" / "pages.yaml"))
-    trials = [generator.trial(seed, triggers=False) for seed in range(6)]
-    drawn = [generator.scenario(trial).scenario for trial in trials]
+    trials = [generator.draw_trial(seed, triggers=False) for seed in range(6)]
+    drawn = [generator.build_scenario(trial).scenario for trial in trials]
     assert len({scenario.ace.applications[0].routing.model_dump_json() for scenario in drawn}) > 1
     for trial, scenario in zip(trials, drawn, strict=True):
-        (tmp_path / "trial.yaml").write_text(json.dumps(generator.document(trial, "trial", "Is it the same?")))
+        (tmp_path / "trial.yaml").write_text(json.dumps(generator.dump_scenario(trial, "trial", "Is it the same?")))
         written = load(tmp_path / "trial.yaml").scenario
         assert (written.ace, written.ecs) == (scenario.ace, scenario.ecs)

@@ -40,7 +40,7 @@ def classify(result: RunResult, load: str) -> str:
 
 
 def count_boots_lost(result: RunResult) -> int:
-    return len(result.tables.column("ecs.instance_down", "time_s"))
+    return len(result.tables.read_column("ecs.instance_down", "time_s"))
 
 
 @pytest.mark.parametrize("role", TABLE)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.scenario import RunResult, build, load
-from feitian_sim.services.ecs.metrics import outages
+from feitian_sim.services.ecs.metrics import compute_outages
 from tests.support.health import list_unhealthy
 from tests.support.paths import TESTS
 
@@ -31,7 +31,7 @@ def test_the_outage_of_an_instance_ends_with_its_deletion():
 def test_the_outage_of_an_instance_ends_when_it_is_stopped():
     stops = ("load[0].lifetime=1h", "load[0].changes={stop: 1}", "load[0].change_every=55s")
     tables = run_case("deleted-vm-is-down-forever", "duration=200s", *stops).tables
-    assert outages(tables)[1].tolist() == [tables.column("ecs.instance_stopped", "time_s")[0]]
+    assert compute_outages(tables)[1].tolist() == [tables.read_column("ecs.instance_stopped", "time_s")[0]]
 
 
 @pytest.mark.parametrize("start", ["1ms", "{kind: uniform, low: 1s, high: 15s}"])
@@ -45,6 +45,6 @@ def test_pages_wait_for_all_instances_and_for_their_database(start: str):
         f"ace={{applications: [{{name: app, instances: 4, versions: [{version}], pages: {pages}}}]}}",
         "load=[{kind: web, application: app, arrival: {kind: poisson, rate: 3/s}}]",
     ).tables
-    first_s = tables.column("rds.transaction", "start_s").min()
-    assert first_s > tables.column("ace.instance_serving", "time_s").max()
-    assert first_s > tables.column("rds.standby_joined", "time_s").max()
+    first_s = tables.read_column("rds.transaction", "start_s").min()
+    assert first_s > tables.read_column("ace.instance_serving", "time_s").max()
+    assert first_s > tables.read_column("rds.standby_joined", "time_s").max()

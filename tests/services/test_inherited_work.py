@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.scenario import build, load_text
 from feitian_sim.services.ecs.errors import EcsError
 from feitian_sim.services.ecs.master.controller import Controller
-from feitian_sim.services.ecs.paths import disk_path
+from feitian_sim.services.ecs.paths import format_disk_path
 from feitian_sim.services.ecs.wiring import EcsCell
 from tests.support.services.instance_harness import InstanceHarness
 from tests.support.services.odps_harness import OdpsHarness
@@ -72,22 +72,22 @@ def test_the_file_that_a_snapshot_has_copied_is_deleted() -> None:
     disk = f"d-{name[2:]}"
     harness.wait(1)
     truth = harness.platform.pangu.truth
-    assert truth.state().namespace.names_in_order(disk_path(disk, 0))
+    assert truth.read_state().namespace.list_names_in_order(format_disk_path(disk, 0))
     harness.sim.facts.subscribe("ecs.snapshot_ready", lambda *_: harness.sim.call_later(0, _kill_leader, harness.cell))
     harness.do(harness.client.snapshot(disk))
     harness.wait(6)
-    assert not truth.state().namespace.names_in_order(disk_path(disk, 0))
+    assert not truth.read_state().namespace.list_names_in_order(format_disk_path(disk, 0))
     assert harness.controller.booted[name] == 1
 
 
 def test_the_files_of_a_dropped_table_are_deleted() -> None:
     harness = OdpsHarness(tables=[{"name": "sales", "rows": 1000, "columns": "id BIGINT", "files": 4}])
     harness.run("SHOW TABLES")
-    assert harness.pangu.truth.state().namespace.names_in_order("/odps/default/sales/")
+    assert harness.pangu.truth.read_state().namespace.list_names_in_order("/odps/default/sales/")
     harness.sim.facts.subscribe("odps.table_changed", lambda *_: harness.sim.call_later(0, _kill_leader, harness.odps))
     harness.start("DROP TABLE sales")
     harness.sim.run_until(harness.sim.now + 30 * SECOND)
-    assert not harness.pangu.truth.state().namespace.names_in_order("/odps/default/sales/")
+    assert not harness.pangu.truth.read_state().namespace.list_names_in_order("/odps/default/sales/")
 
 
 @pytest.mark.slow

@@ -11,7 +11,7 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.services.oss.index import OBJECTS
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.services.ots.config import OtsConfig
-from feitian_sim.services.ots.keys import table_prefix
+from feitian_sim.services.ots.keys import encode_table_prefix
 from feitian_sim.services.ots.partition.initial_rows import InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.program import TableProgram
@@ -74,8 +74,8 @@ def test_partitions_that_share_a_file_read_their_own_parts_of_it():
     bounds = (b"", records.key(3), records.key(5))
     paths = {"/a": 5000, "/b": 5000}
     rows = InitialRows([records], bounds, paths.items(), block_bytes=1000, splits=bounds[1:], own_paths=paths)
-    files = [file for low in bounds for file in rows.files(low)]
-    places = [(file.path, file.is_shared, rows.index(rows.meta(file, "")).place(0)) for file in files]
+    files = [file for low in bounds for file in rows.list_files(low)]
+    places = [(file.path, file.is_shared, rows.index(rows.build_file_meta(file, "")).place(0)) for file in files]
     assert places == [("/a", True, 0), ("/a", True, 3000), ("/b", False, 0)]
 
 
@@ -85,7 +85,7 @@ def test_partitions_that_share_a_file_read_their_own_parts_of_it():
     [(OtsCell, "kind: ycsb", 1), (OtsCell, "kind: ycsb", 2), (OssCell, "kind: objects, objects: 100, size: 1kB", 1)],
 )
 def test_a_store_is_not_ready_before_the_first_partition_of_a_table(cell, load: str, partitions: int, monkeypatch):
-    first_key = table_prefix("usertable" if cell is OtsCell else OBJECTS)
+    first_key = encode_table_prefix("usertable" if cell is OtsCell else OBJECTS)
     load_partition = TableProgram.load
     events = []
 

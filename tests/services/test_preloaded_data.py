@@ -12,11 +12,11 @@ from feitian_sim.fuxi.job.shuffle import Bundles, Offer
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.scenario import build, load_text
 from feitian_sim.services.odps.config import ColumnStatisticsConfig
-from feitian_sim.services.ots.keys import table_prefix
+from feitian_sim.services.ots.keys import encode_table_prefix
 from feitian_sim.services.ots.partition.initial_rows import InitialRows
 from feitian_sim.services.ots.records import Records
 from feitian_sim.services.rds.config import DatabaseConfig
-from feitian_sim.services.rds.instances import instances_of
+from feitian_sim.services.rds.instances import build_member_instances
 from tests.support.pangu.cell_harness import MIB, CellHarness
 from tests.support.paths import TEST_DATA
 from tests.support.services.ecs_harness import EcsHarness
@@ -41,7 +41,7 @@ def run(text: str) -> Any:
 
 def durations_s(platform: Any, fact: str, column: str, value: str) -> list[float]:
     """The durations of the facts with this value, in order."""
-    columns = platform.facts.columns(fact)
+    columns = platform.facts.view_columns(fact)
     return list((columns["time_s"] - columns["start_s"])[columns[column] == value])
 
 
@@ -87,7 +87,7 @@ def test_rds_dataset_must_fit() -> None:
     with pytest.raises(ScenarioError, match=r"add disks,\s+or make"):
         load_text(RDS.replace("warehouses: 100", "warehouses: 1000000"))
     large = DatabaseConfig.model_validate({"name": "db", "dataset": {"kind": "tpcc", "warehouses": 1000}})
-    assert instances_of(large)[0].disks["vdb"] == pytest.approx(78e9, rel=0.03)
+    assert build_member_instances(large)[0].disks["vdb"] == pytest.approx(78e9, rel=0.03)
 
 
 def test_preloaded_blocks_are_read_and_repaired_like_written_ones() -> None:
@@ -117,15 +117,15 @@ def test_the_system_disk_reads_its_image_from_disks() -> None:
     """64 MiB of the image take at least 0.11 s on a disk of at most 600 MB/s. Beyond it there is nothing to read."""
     harness = EcsHarness(images={"linux": {"size": "64MiB", "boot_read": "1MiB"}})
     (name,) = harness.do(harness.user().run("t-small"))
-    disk = harness.guest(name).disk("vda")
+    disk = harness.guest(name).get_disk("vda")
     assert harness.do(timed(harness.sim, disk.read(0, 64 * MIB)))[0] > 0.11
     assert harness.do(timed(harness.sim, disk.read(64 * MIB, 64 * MIB))) == [0]
 
 
 def test_an_ots_record_larger_than_a_block_is_read_whole() -> None:
     """Ten records of 1 MB take 10 MB, not ten blocks of 64 KiB."""
-    rows = InitialRows([Records(table_prefix("t"), 10, 10, 100_000)], files=[("/a", 6_000_000), ("/b", 6_000_000)])
-    files = [rows.meta(file, file.path) for file in rows.files(b"")]
+    rows = InitialRows([Records(encode_table_prefix("t"), 10, 10, 100_000)], files=[("/a", 6_000_000), ("/b", 6_000_000)])
+    files = [rows.build_file_meta(file, file.path) for file in rows.list_files(b"")]
     assert [file.size_bytes for file in files] == pytest.approx([5e6, 5e6], rel=0.01)
     assert rows.index(files[0]).place(1) == pytest.approx(1e6, rel=0.01)
 

@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.facts import InstancePlaced
 from feitian_sim.services.odps.errors import NO_TABLE
 from feitian_sim.services.odps.facts import StatementEnded
 from feitian_sim.services.oss import messages as oss
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.rds import messages as rds
 from feitian_sim.services.rds.errors import UNKNOWN_OUTCOME
@@ -157,8 +157,8 @@ def test_a_late_attempt_does_not_replace_a_newer_part() -> None:
     harness.kuafu.interceptors.append(attempts.append)
     harness.do(client.create_bucket("films"))
     (upload,) = harness.do(client.initiate_upload("films", "a"))
-    harness.do(client.upload_part("films", "a", upload, 1, content_of("old", 10)))
-    (newer,) = harness.do(client.upload_part("films", "a", upload, 1, content_of("new", 20)))
+    harness.do(client.upload_part("films", "a", upload, 1, create_content("old", 10)))
+    (newer,) = harness.do(client.upload_part("films", "a", upload, 1, create_content("new", 20)))
     late = next(attempt for attempt in attempts if attempt.payload_class is oss.UploadPart)
     late.caller.call(late.address, late.message, 10 * SECOND, noop, noop)
     harness.sim.run_until(harness.sim.now + 10 * SECOND)

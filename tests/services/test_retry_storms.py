@@ -46,7 +46,7 @@ def run(text: str, table: str) -> dict[str, np.ndarray]:
     platform = build(load_text(text))
     platform.run()
     assert platform.facts is not None
-    return platform.facts.columns(table)
+    return platform.facts.view_columns(table)
 
 
 def goodput_per_s(ended: dict[str, np.ndarray], from_s: int = 180, to_s: int = 240) -> float:

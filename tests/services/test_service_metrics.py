@@ -115,10 +115,14 @@ def test_failover_and_outage_count_from_the_fault(fault: str) -> None:
     """The fault is at 40 s. The three instances of the database are not those of a load."""
     if "HOST" in fault:
         healthy, _ = run("rds-primary-cut-off", "duration=31s", "faults=[]")
-        fault = fault.replace("HOST", healthy.facts.columns("rds.primary_located")["host"][0])
+        fault = fault.replace("HOST", healthy.facts.view_columns("rds.primary_located")["host"][0])
     platform, found = run("rds-primary-cut-off", f"faults=[{fault}]")
-    assert found["rds.failover_s.max"] == pytest.approx(platform.facts.columns("rds.primary_ready")["time_s"][1] - 40)
-    assert found["ecs.outage_s.max"] == pytest.approx(platform.facts.columns("ecs.instance_running")["time_s"][-1] - 40)
+    assert found["rds.failover_s.max"] == pytest.approx(
+        platform.facts.view_columns("rds.primary_ready")["time_s"][1] - 40
+    )
+    assert found["ecs.outage_s.max"] == pytest.approx(
+        platform.facts.view_columns("ecs.instance_running")["time_s"][-1] - 40
+    )
     assert found["rds.failover_s.open"] == found["ecs.outage_s.open"] == found["ecs.instances_count"] == 0
 
 

@@ -24,7 +24,7 @@ def _fire(*, sampled: str, evaluating: tuple[str, ...]) -> None:
         firing = "hot r0/m0" if monitor in evaluating else ""
         history.append((10, facts.RulesEvaluated(monitor, _NAME, firing, "", "")))
     history.append((11, facts.AlarmFired("hot", "r0/m0", 10 * SECOND, 10 * SECOND, 1.0)))
-    handlers = AlarmsMatchSamples().subscriptions()
+    handlers = AlarmsMatchSamples().build_subscriptions()
     for time_s, fact in history:
         if fact.kind in handlers:
             handlers[fact.kind](time_s * SECOND, fact)

@@ -49,7 +49,7 @@ def test_s1_the_inspector_reads_the_figures_of_a_machine_and_of_each_process() -
     platform, _ = _platform("[]", "10s")
     platform.run()
     agent = platform.cell(ShennongCell).agents[0]
-    processes = agent.inspector.subjects("process.cpu_cores")
+    processes = agent.inspector.list_subjects("process.cpu_cores")
     assert {"kuafu.proxy@r0/m0", "shennong.agent@r0/m0", "zhongkui.agent@r0/m0"} <= set(processes)
     used = agent.inspector.create_reader("process.cpu_cores"), agent.inspector.create_reader("machine.cpu_busy_ratio")
     platform.sim.run_until(12 * SECOND)
@@ -109,7 +109,9 @@ def test_s4_an_alarm_is_pending_then_fires_and_ends_also_when_the_monitor_is_ano
 
 def _request(platform: Platform, requested: QueryMetric) -> Callable[[], Any]:
     machine = platform.datacenter.client_machines[0]
-    endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, platform.identities.user("ann"))
+    endpoint = platform.kuafu.open_endpoint(
+        platform.sim.owner("user"), machine, 9000, platform.identities.issue_for_user("ann")
+    )
     leader = next(analysis for analysis in platform.cell(ShennongCell).analyses if analysis.term is not None)
     answers: list[Any] = []
     address = f"tcp://{leader.machine.name}:{ANALYSIS_PORT}"

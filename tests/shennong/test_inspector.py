@@ -57,7 +57,7 @@ def test_every_figure_of_the_table_is_read_for_each_of_its_subjects(sim: Simulat
     daemon(machine, "a.server")
     daemon(machine, "b.server")
     inspector = Inspector(machine)
-    subjects = {metric: inspector.subjects(metric) for metric in METRICS}
+    subjects = {metric: inspector.list_subjects(metric) for metric in METRICS}
     assert subjects["machine.cpu_wait_s"] == ("r0/m1",)
     assert subjects["disk.busy_ratio"] == ("r0/m1/d0", "r0/m1/d1")
     assert subjects["process.up"] == ("a.server@r0/m1", "b.server@r0/m1")
@@ -93,7 +93,7 @@ def test_processes_add_up_to_the_machine_and_to_its_energy(sim: Simulation) -> N
     center = measured(sim, machines_per_rack=1, racks=1, machine={"cores": 4, "disks": 0, "power": {"watts": [0, 4]}})
     machine = center.machine("r0/m0")
     one, other = daemon(machine, "one"), daemon(machine, "other")
-    owners = [one.owner, one.owner.part("one's part"), other.owner, sim.owner("no process of the machine")]
+    owners = [one.owner, one.owner.create_part("one's part"), other.owner, sim.owner("no process of the machine")]
     draws = sim.stream("test.jobs")
     for number in range(400):
         at_ns, takes_ns = int(draws.uniform() * 9 * SECOND), int(draws.uniform() * 200 * MILLISECOND)
@@ -205,7 +205,7 @@ def test_answers_failures_and_bytes_of_a_process(sim: Simulation) -> None:
 
     def answer_later(call: IncomingCall) -> None:
         after_ms = 30 if len(ended) % 2 else 10
-        server.later(after_ms * MILLISECOND, call.reply, Echo())
+        server.call_later(after_ms * MILLISECOND, call.reply, Echo())
 
     ended: list[object] = []
     server.serve(Echo, answer_later, NEED)
@@ -219,8 +219,8 @@ def test_answers_failures_and_bytes_of_a_process(sim: Simulation) -> None:
     at_server = readers(server.machine, "process.answer_s", "process.sent_bytes_per_s", "machine.sent_bytes_per_s")
     (errors,) = readers(server.machine, "process.failed_answers_ratio")
     at_caller = readers(caller.machine, "process.failed_calls_ratio", "process.answer_s", "machine.resent_ratio")
-    place = Inspector(server.machine).subjects("process.up").index("test.server@r0/m0")
-    here = Inspector(caller.machine).subjects("process.up").index("test.caller@r1/m0")
+    place = Inspector(server.machine).list_subjects("process.up").index("test.server@r0/m0")
+    here = Inspector(caller.machine).list_subjects("process.up").index("test.caller@r1/m0")
     for number in range(10):
         sim.call_at(number * 100 * MILLISECOND, call, server.address)
     sim.run_until(SECOND)
@@ -249,9 +249,9 @@ def test_messages_on_a_lossy_link_are_sent_again(sim: Simulation) -> None:
     center = measured(sim)
     guard = PlainGuard()
     kuafu = Kuafu(sim, center, guard)
-    server = kuafu.endpoint(sim.owner("server"), center.machine("r0/m0"), 7000, Name("server"))
+    server = kuafu.open_endpoint(sim.owner("server"), center.machine("r0/m0"), 7000, Name("server"))
     server.serve(Echo, lambda call: call.reply(Echo()), NEED)
-    caller = kuafu.endpoint(sim.owner("caller"), center.machine("r1/m0"), 7000, Name("caller"))
+    caller = kuafu.open_endpoint(sim.owner("caller"), center.machine("r1/m0"), 7000, Name("caller"))
     center.network.set_link("r0/m0/nic", loss=0.2)
     for number in range(3000):
         sim.call_at(number * 10 * MILLISECOND, caller.call, server.address, Echo(), 60 * SECOND, id, id)
@@ -268,8 +268,8 @@ def test_numbers_that_a_process_gives(sim: Simulation) -> None:
     queue = [1, 2, 3]
     process.export("server.queue_count", lambda: len(queue))
     inspector = Inspector(machine)
-    assert inspector.subjects("server.queue_count") == ("server@r0/m0",)
-    assert inspector.subjects("server.other_count") == ()
+    assert inspector.list_subjects("server.queue_count") == ("server@r0/m0",)
+    assert inspector.list_subjects("server.other_count") == ()
     reader = inspector.create_reader("server.queue_count")
     assert reader.read(0) == [3]
     process.kill()

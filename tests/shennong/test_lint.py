@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.shennong.rules import Rule, rules_in_force
+from feitian_sim.shennong.rules import Rule, build_active_rules
 
 TEXT = """\
 name: watched
@@ -29,7 +29,7 @@ def text(first: str = "for: 0s", second: str = "for: 0s") -> str:
 
 
 def _rules(written: str) -> list[Rule]:
-    return rules_in_force(load_text(written).scenario.shennong.rules, lambda key: pytest.fail(key))
+    return build_active_rules(load_text(written).scenario.shennong.rules, lambda key: pytest.fail(key))
 
 
 @pytest.mark.slow
@@ -124,7 +124,7 @@ def test_only_the_rules_of_the_chosen_set_are_in_force() -> None:
     for chosen, names in (("", ["any"]), ("fixed", ["slow-disk", "any"]), ("relative", ["lost", "any"])):
         loaded = load_text(written + (f"  rule_set: {chosen}\n" if chosen else ""))
         config = loaded.scenario.shennong
-        rules = rules_in_force(config.rules, lambda key: pytest.fail(key), config.rule_set)
+        rules = build_active_rules(config.rules, lambda key: pytest.fail(key), config.rule_set)
         assert [rule.name for rule in rules] == names
     with pytest.raises(ScenarioProblems, match="no rule has rule_set: fixt; did you mean 'fixed'"):
         load_text(written + "  rule_set: fixt\n")
@@ -160,7 +160,7 @@ def test_a_rule_of_the_users_own(tmp_path: Path) -> None:
     )
     file.write_text(mine)
     loaded = load(file)
-    rules = rules_in_force(loaded.scenario.shennong.rules, build(loaded).context.policy)
+    rules = build_active_rules(loaded.scenario.shennong.rules, build(loaded).context.policy)
     assert [(type(rule).__name__, rule.name, rule.limits()) for rule in rules] == [
         ("ThresholdRule", "slow-disk", (0.02, 0.02)),
         ("Twice", "lost", (2.0, 2.0)),

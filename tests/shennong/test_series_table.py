@@ -35,9 +35,9 @@ def test_nothing_is_expected_of_what_is_out_of_service() -> None:
     wanted = Wanted("machine.cpu_busy_ratio", "*")
     reporting = Reporting([("r0/m0", "r0"), ("r0/m1", "r0")], subjects_on)
     table = SeriesTable(Subscription("one", "tcp://r0/m0:1", SECOND, (wanted,)), reporting)
-    table.excuse(reporting.positions([]), 5 * SECOND)
+    table.excuse(reporting.list_positions([]), 5 * SECOND)
     assert table.collect((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 0]
-    table.excuse(reporting.positions(["r0/m1"]), 5 * SECOND)
+    table.excuse(reporting.list_positions(["r0/m1"]), 5 * SECOND)
     assert table.collect((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 5 * SECOND]
 
 

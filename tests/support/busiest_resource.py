@@ -6,9 +6,9 @@ from collections.abc import Mapping
 
 from feitian_sim.experiments.bottleneck import Bottleneck
 from feitian_sim.experiments.results.usage import FULL
-from feitian_sim.hardware.bottleneck_metrics import metric_id
+from feitian_sim.hardware.bottleneck_metrics import format_metric_id
 from feitian_sim.hardware.resources import FLOW_CONTROL
-from feitian_sim.runtime.subsystem import resource_types
+from feitian_sim.runtime.subsystem import list_resource_types
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -18,8 +18,8 @@ def load_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     Among full ones it is that of the lowest layer, because a request holds the others while it waits.
     """
     resources = sorted(
-        resource_types(SUBSYSTEMS), key=lambda resource: (resource.meter != "work", resource in FLOW_CONTROL)
+        list_resource_types(SUBSYSTEMS), key=lambda resource: (resource.meter != "work", resource in FLOW_CONTROL)
     )
-    busiest = max(resources, key=lambda resource: min(FULL, values.get(metric_id(resource), 0.0)))
-    share = values.get(metric_id(busiest))
+    busiest = max(resources, key=lambda resource: min(FULL, values.get(format_metric_id(resource), 0.0)))
+    share = values.get(format_metric_id(busiest))
     return Bottleneck(f"busiest {busiest.label}", share, busiest.key) if share else None

@@ -66,7 +66,7 @@ class FakeElection:
             else:
                 follower(address)
 
-    def directory_on(self, _: Machine) -> FakeElection:
+    def create_directory(self, _: Machine) -> FakeElection:
         return self
 
     def follow(self, _: Endpoint, on_address: Callable[[str], object]) -> None:

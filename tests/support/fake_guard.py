@@ -28,22 +28,22 @@ class PlainGuard:
     logins: list[tuple[str, bytes]] = field(default_factory=list)
     keep: bool = True
 
-    def module(self, role: str, machine: str) -> Name:
+    def issue_for_module(self, role: str, machine: str) -> Name:
         return Name(f"{role}@{machine}")
 
-    def user(self, name: str) -> Name:
+    def issue_for_user(self, name: str) -> Name:
         return Name(name)
 
-    def operator(self) -> Name:
+    def issue_for_operator(self) -> Name:
         return Name("operator")
 
     def hold(self, holder: Holder) -> None:
         """Names do not end."""
 
-    def know(self, machine: str, credential: Credential) -> None:
+    def mark_verified(self, machine: str, credential: Credential) -> None:
         """Names need no verification."""
 
-    def login(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
+    def answer_challenge(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
         self.logins.append((credential.subject, nonce))
         return credential.subject.encode() + nonce, 0
 
@@ -52,7 +52,7 @@ class PlainGuard:
             return Verdict("the challenge is not answered", 0)
         return ALLOWED
 
-    def present(self, credential: Credential, need: Need, message: Any) -> object | None:
+    def choose_capability(self, credential: Credential, need: Need, message: Any) -> object | None:
         return credential
 
     def check(self, machine: str, subject: str, capability: object | None, permission: str, resource: str) -> Verdict:

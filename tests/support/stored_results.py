@@ -9,7 +9,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import TypeVar
 
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from tests.support.paths import REPOSITORY
 
 _T = TypeVar("_T")
@@ -33,7 +33,7 @@ def stored(file: Path, inputs: object, compute: Callable[[], _T], is_final: Call
 
     ``inputs`` is compared by its ``repr``. A result is stored only if ``is_final(result)``, so a failure runs again.
     """
-    fingerprint = f"{source_hash()} {inputs!r}".encode() + b"\0"
+    fingerprint = f"{compute_source_hash()} {inputs!r}".encode() + b"\0"
     if file.is_file() and (content := file.read_bytes()).startswith(fingerprint):
         previous: _T = pickle.loads(content.removeprefix(fingerprint))
         return previous

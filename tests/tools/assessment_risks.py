@@ -13,9 +13,9 @@ from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Risk, Section
 from feitian_sim.experiments.assessment.survival import list_pieces
-from feitian_sim.pangu.durability.table import masks_of
-from feitian_sim.pangu.survey.domain_losses import by_domain
-from feitian_sim.pangu.survey.layout import Layout, distinct_rows
+from feitian_sim.pangu.durability.table import pack_masks
+from feitian_sim.pangu.survey.domain_losses import group_by_domain
+from feitian_sim.pangu.survey.layout import Layout, count_distinct_rows
 
 SECTIONS = (Section.YEARLY, Section.OUTAGE)
 #: An estimate may exceed a bound that it nearly reaches by its sampling error.
@@ -60,9 +60,9 @@ def compute_lost_ratio(layout: Layout, failure_ratio: float) -> float:
     scheme = layout.scheme
     counts = range(scheme.width + 1)
     lost_by_missing = [scheme.count_destroying_sets(count) / math.comb(scheme.width, count) for count in counts]
-    _, masks, _ = by_domain(layout.rows, scheme)
+    _, masks, _ = group_by_domain(layout.rows, scheme)
     lost_ratio = 0.0
-    for pieces_by_server, rows in zip(*distinct_rows(np.bitwise_count(masks)), strict=True):
+    for pieces_by_server, rows in zip(*count_distinct_rows(np.bitwise_count(masks)), strict=True):
         missing = np.eye(1, scheme.width + 1)[0]
         for pieces in pieces_by_server:
             missing = (1 - failure_ratio) * missing + failure_ratio * np.roll(missing, pieces)
@@ -77,7 +77,7 @@ def _compute_union_bound(layout: Layout, loss_ratio: float) -> float:
     chances = []
     for pattern in patterns:
         is_lost = np.array(list(product((False, True), repeat=int(pattern[-1]) + 1)))
-        is_fatal = layout.scheme.fatal(masks_of(is_lost[:, pattern]))
+        is_fatal = layout.scheme.mask_fatal(pack_masks(is_lost[:, pattern]))
         chances.append(np.where(is_lost, loss_ratio, 1 - loss_ratio).prod(axis=1)[is_fatal].sum())
     bound = float((np.array(chances)[numbers.ravel()] * np.where(row_counts == 1, layout.weight, 1)).sum())
     return min(bound, _bound_all_sets(layout, loss_ratio))

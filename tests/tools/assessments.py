@@ -152,7 +152,7 @@ def _write_import(random: Random, path: Path, *, is_ceph: bool) -> None:
             ]
         dump.write_text("\n".join(lines) + "\n")
         imported = import_hdfs([dump], disks=4)
-    for name, text in imported.files(path.name).items():
+    for name, text in imported.render_files(path.name).items():
         path.with_name(name).write_text(text)
 
 

@@ -18,7 +18,7 @@ from typing import Any
 from feitian_sim.experiments.answer.goals import main_values
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.comparison import Comparison
-from feitian_sim.experiments.results.summary import units_of
+from feitian_sim.experiments.results.summary import index_units
 from feitian_sim.kernel import reduce_gc
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import list_declared_metrics
@@ -183,7 +183,7 @@ class Outcome:
 def _compare(case: Case, seed: int, count: int) -> Comparison:
     runs = {label: simulate(keys, seed, count) for label, keys in case.variants.items()}
     assert runs["a"] != runs["b"] or case.kind == "free", "the variants have identical runs"
-    return Comparison(tuple(runs), "a", runs, units_of(list_declared_metrics()))
+    return Comparison(tuple(runs), "a", runs, index_units(list_declared_metrics()))
 
 
 def check_case(case: Case) -> Outcome:

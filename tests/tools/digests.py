@@ -212,7 +212,7 @@ def short_variant(name: str) -> list[str]:
 
 def from_resolved(loaded: Loaded) -> Loaded:
     """The scenario read again from its resolved text."""
-    return load_text(loaded.resolved_yaml(), loaded.base_dir)
+    return load_text(loaded.format_resolved_yaml(), loaded.base_dir)
 
 
 def _moved_forward(scenario: Scenario) -> list[str]:
@@ -263,7 +263,7 @@ def _run(name: str) -> tuple[str | None, float, list[str]]:
         result = build(loaded).run()
     except MissingDataError:
         return None, 0.0, []
-    return result.digest, process_time() - start_s, unreached(loaded.scenario, result.facts.kinds())
+    return result.digest, process_time() - start_s, unreached(loaded.scenario, result.facts.list_kinds())
 
 
 def main(arguments: list[str] | None = None) -> int:

@@ -21,9 +21,9 @@ from time import process_time
 
 from feitian_sim.cli import init
 from feitian_sim.experiments.estimate.estimate import estimate
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from feitian_sim.experiments.studies.run import raise_violation
-from feitian_sim.experiments.studies.study import Study, axes_of, points_of
+from feitian_sim.experiments.studies.study import Study, expand_axes, resolve_axes
 from feitian_sim.experiments.sweep.sweep import Outcomes
 from feitian_sim.kernel import MissingDataError, ScenarioError
 from feitian_sim.scenario import Loaded, load
@@ -80,7 +80,7 @@ def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
 def _variants(loaded: Loaded) -> list[Loaded]:
     if not loaded.scenario.has_axes:
         return [loaded]
-    return [load(loaded.path, point.overrides) for point in points_of(axes_of(loaded, {}))]
+    return [load(loaded.path, point.overrides) for point in expand_axes(resolve_axes(loaded, {}))]
 
 
 def _study_problems(study: Study, swept: Outcomes) -> list[str]:
@@ -103,7 +103,7 @@ def outcome_of(path: Path, folder: Path, max_seconds: float | None = None) -> Ou
     stored, start_s, fingerprint, results = folder / "outcome.json", process_time(), "", ""
     try:
         variants = _variants(load(path))
-        fingerprint = " ".join([source_hash(), *(variant.config_hash for variant in variants)])
+        fingerprint = " ".join([compute_source_hash(), *(variant.config_hash for variant in variants)])
         previous = Outcome(**json.loads(stored.read_text(encoding="utf-8"))) if stored.is_file() else None
         if previous is not None and (previous.status, previous.fingerprint) == ("passed", fingerprint):
             return replace(previous, reasons=["from an earlier run of the same code and inputs"])

@@ -22,7 +22,7 @@ from feitian_sim.experiments.runs.single_run import measure_workloads
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.scenario import RunResult, build, load
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from tests.support.metric_rules import Violation, caused_by, sampling_violations, violations
 from tests.tools.digests import path_of, shipped, short_variant, unreached
 
@@ -51,7 +51,7 @@ def check(name: str, output: Path, *, resamples: bool = True) -> Checked:
     """
     settings = short_variant(name)
     scenario = load(path_of(name), settings, lint=False).scenario
-    metrics, caused = library(scenario.measured, scenario.known_load_kinds), caused_by(scenario)
+    metrics, caused = build_metric_table(scenario.measured, scenario.known_load_kinds), caused_by(scenario)
     is_varied = scenario.check is None and not (scenario.is_batched and scenario.load)
     if is_varied:
         # The warm-up ends between two samples of either run.

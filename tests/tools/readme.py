@@ -11,7 +11,7 @@ from itertools import pairwise, takewhile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.experiments.runs.same_code import build_child_environment
 from feitian_sim.experiments.validation.agreement import Agreement
 from tests.support.doc_examples import Block, blocks, commands
 from tests.support.paths import REPOSITORY
@@ -74,7 +74,7 @@ def _find_arguments(block: Block, folder: Path) -> list[str]:
 
 
 def _run_python(arguments: Sequence[str], folder: Path) -> str:
-    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=environment(), text=True)
+    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=build_child_environment(), text=True)
 
 
 def _capture_screen(arguments: Sequence[str], folder: Path) -> str:

@@ -21,7 +21,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, Validated, list_skipped_rows
-from feitian_sim.report.figures.drawing.style import image
+from feitian_sim.report.figures.drawing.style import render_image
 from feitian_sim.report.render import report
 from feitian_sim.scenario import load
 from tests.tools import (
@@ -134,9 +134,9 @@ def _refresh_agreement() -> None:
     observations = list(evidence.list_observations(read_table(VALIDATION_TABLE)))
     pairs = evidence.read_published_pairs()
     evidence.publish(evidence.summarize([*observations, *evidence.list_pair_observations(pairs)]), pairs)
-    (REFERENCE / "testbed.svg").write_bytes(image(testbed_figure.draw(observations), "svg"))
+    (REFERENCE / "testbed.svg").write_bytes(render_image(testbed_figure.draw(observations), "svg"))
     predictions = read_predictions()
-    VALIDATION_TABLE.with_suffix(".svg").write_bytes(image(validation_figure.draw(predictions), "svg"))
+    VALIDATION_TABLE.with_suffix(".svg").write_bytes(render_image(validation_figure.draw(predictions), "svg"))
     readme.refresh_evidence(pairs, count_agreement(row[1:] for row in predictions))
 
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import list_described_keys
 from feitian_sim.scenario.reference.glossary import CHOICES
-from feitian_sim.scenario.source.schema_walk import field_names
+from feitian_sim.scenario.source.schema_walk import index_fields
 
 
 def list_keys() -> set[str]:
@@ -19,13 +19,13 @@ def list_keys() -> set[str]:
     for key, policies in CHOICES.items():
         for kind, policy in policies.items():
             keys.add(f"{key}.{kind}")
-            keys.update(f"{key}.{kind}.{option}" for option in field_names(policy) if option != "kind")
+            keys.update(f"{key}.{kind}.{option}" for option in index_fields(policy) if option != "kind")
     return keys
 
 
 def list_metrics() -> set[str]:
     """Return the ids of the metrics of runs and studies."""
-    return {*library().ids(), *(metric.name for metric in DURABILITY_METRICS), *DESIGN_ROWS}
+    return {*build_metric_table().list_ids(), *(metric.name for metric in DURABILITY_METRICS), *DESIGN_ROWS}
 
 
 if __name__ == "__main__":

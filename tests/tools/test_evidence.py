@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.experiments.validation.evidence import classify, read_evidence
 from feitian_sim.runtime.limitations import select_names
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from tests.tools.evidence import (
     KINDS,
     PAGE,
@@ -70,7 +70,7 @@ def test_the_typical_experiment_is_the_worse_of_the_middle_two():
 
 
 def test_every_pattern_matches_a_metric():
-    names = [name for metric in library() for name in metric.names()]
+    names = [name for metric in build_metric_table() for name in metric.list_value_names()]
     assert [pattern for kind in KINDS for pattern in kind.patterns.split() if not select_names(names, pattern)] == []
 
 

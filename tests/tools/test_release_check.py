@@ -132,7 +132,7 @@ def test_a_stored_result_is_reused_only_for_the_same_code_and_inputs(tmp_path: P
         return stored_results.stored(tmp_path / "result.pickle", inputs, lambda: new, lambda value: value > 0)
 
     assert [result("a", -1), result("a", 1), result("a", 2), result("b", 3)] == [-1, 1, 1, 3]
-    monkeypatch.setattr(stored_results, "source_hash", lambda: "other code")
+    monkeypatch.setattr(stored_results, "compute_source_hash", lambda: "other code")
     assert result("b", 4) == 4
 
 

@@ -10,7 +10,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.pangu.loads.operations import Operations, part_of
+from feitian_sim.pangu.loads.operations import Operations, compute_read_range
 from feitian_sim.scenario.load_kinds import LoadConfig
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.paced_config import ConstantArrival, PoissonArrival
@@ -24,14 +24,14 @@ ZIPF = ZipfPopularity(kind="zipf", exponent=0.99)
 def test_poisson_arrivals_come_at_their_rate(sim: Simulation) -> None:
     arrivals = Arrivals(PoissonArrival.model_validate({"kind": "poisson", "rate": "20/s"}), 0, sim.stream("a"))
     count = 4000
-    last_ns = [arrivals.next_ns() for _ in range(count)][-1]
+    last_ns = [arrivals.advance_to_next_ns() for _ in range(count)][-1]
     # The sum of n exponential gaps has a relative standard error of 1 / sqrt(n).
     assert abs(last_ns / (count * SECOND / 20) - 1) < 3.3 / sqrt(count)
 
 
 def test_constant_arrivals_do_not_drift(sim: Simulation) -> None:
     arrivals = Arrivals(ConstantArrival.model_validate({"kind": "constant", "rate": "3/s"}), SECOND, sim.stream("a"))
-    times = [arrivals.next_ns() for _ in range(3000)]
+    times = [arrivals.advance_to_next_ns() for _ in range(3000)]
     assert times[0] == SECOND + SECOND // 3
     assert times[-1] == SECOND + 1000 * SECOND
 
@@ -69,7 +69,7 @@ def operations(sim: Simulation, entity: str = "client-0", **fields: Any) -> Oper
 def test_a_mix_keeps_its_proportions(sim: Simulation) -> None:
     drawn = operations(sim, kind="mix", ratios={"read": 3, "write": 1}, file_size="1MiB")
     count = 4000
-    reads = sum(drawn.next().op == "read" for _ in range(count))
+    reads = sum(drawn.draw_next().op == "read" for _ in range(count))
     assert abs(reads / count - 0.75) < 3.3 * sqrt(0.75 * 0.25 / count)
 
 
@@ -77,16 +77,16 @@ def test_draws_belong_to_the_client_and_to_nobody_else() -> None:
     fields: dict[str, Any] = {"kind": "write", "file_size": {"kind": "lognormal", "median": "1MiB", "sigma": 1}}
     alone, crowded = Simulation(seed=5), Simulation(seed=5)
     for client in range(1, 20):
-        operations(crowded, f"client-{client}", **fields).next()
+        operations(crowded, f"client-{client}", **fields).draw_next()
     crowded.stream("faults.disk-fail", "r0/m0/d0", "time in service").uniforms(100)
     one, other = operations(alone, **fields), operations(crowded, **fields)
-    assert [one.next() for _ in range(20)] == [other.next() for _ in range(20)]
+    assert [one.draw_next() for _ in range(20)] == [other.draw_next() for _ in range(20)]
 
 
 def test_part_of_a_file_lies_inside_it(sim: Simulation) -> None:
     drawn = operations(sim, kind="read", read_size="64KiB")
     for _ in range(100):
-        offset, length = part_of(drawn.next(), 100_000)
+        offset, length = compute_read_range(drawn.draw_next(), 100_000)
         assert length == 65536
         assert 0 <= offset <= 100_000 - 65536
-    assert part_of(drawn.next(), 1000) == (0, None)
+    assert compute_read_range(drawn.draw_next(), 1000) == (0, None)

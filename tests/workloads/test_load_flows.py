@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.metrics import METRICS
 from feitian_sim.kernel import HOUR, SECOND, FactTables, ScenarioError, Simulation
-from feitian_sim.kernel.measures.metric import Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Tables, get_upper_bound, measure
 from feitian_sim.workloads.hardware.config import FlowsLoad
 from tests.support.started_loads import started
 
@@ -25,7 +25,7 @@ def test_flows_share_a_nic_and_report_when_they_finished(tmp_path: Path, sim: Si
     (running,) = started(DataCenter(sim, cluster), [load], base_dir=tmp_path)
     sim.run_until(100 * SECOND)
     assert running.check() == []
-    flows = tables.columns("hardware.flow")
+    flows = tables.view_columns("hardware.flow")
     assert flows["id"].tolist() == [7, 8]
     assert flows["start_s"].tolist() == [1.0, 1.0]
     assert flows["finish_s"].tolist() == pytest.approx([3.000_03, 4.000_03], abs=1e-6)
@@ -40,7 +40,7 @@ def test_short_flows_take_the_latency_between_their_machines(tmp_path: Path, sim
     load = FlowsLoad.model_validate({"kind": "flows", "file": "f.csv"})
     started(DataCenter(sim, cluster), [load], base_dir=tmp_path)
     sim.run_until(10 * SECOND)
-    flows = tables.columns("hardware.flow")
+    flows = tables.view_columns("hardware.flow")
     # 5 us to a switch and from it, 10 us between switches; then 1.25 GB/s.
     took_us = (flows["finish_s"] - flows["start_s"]) * 1e6
     assert took_us.tolist() == pytest.approx([30.001, 10.001, 31.2, 830.0], abs=0.002)
@@ -54,7 +54,7 @@ def _replayed(sim: Simulation, folder: Path, **fields: str) -> list[float]:
     load = FlowsLoad.model_validate({"kind": "flows", "file": "f.csv", **fields})
     started(DataCenter(sim, cluster), [load], base_dir=folder, duration_ns=HOUR)
     sim.run_until(HOUR)
-    return list(tables.columns("hardware.flow")["start_s"].tolist())
+    return list(tables.view_columns("hardware.flow")["start_s"].tolist())
 
 
 def test_flows_that_all_start_after_the_end_are_rejected(tmp_path: Path, sim: Simulation) -> None:
@@ -88,9 +88,9 @@ def test_flows_that_had_not_ended_and_flows_that_failed_are_measured(tmp_path: P
     sim.run_until(100 * SECOND)
     for probe in sim.final_probes:
         probe()
-    for reported in sim.unfinished.facts():
+    for reported in sim.unfinished.list_facts():
         sim.emit(reported)
-    values = measure(METRICS, Tables(tables.columns, duration_s=100.0))
+    values = measure(METRICS, Tables(tables.view_columns, duration_s=100.0))
     assert (values["hardware.flow_s.count"], values["hardware.flow_s.open"]) == (1, 1)
-    assert (values["hardware.flow_s.max"], upper_bound(values["hardware.flow_s.max"])) == (100, inf)
+    assert (values["hardware.flow_s.max"], get_upper_bound(values["hardware.flow_s.max"])) == (100, inf)
     assert values["hardware.flows_failed_count"] == 1

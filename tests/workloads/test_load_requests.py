@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, FactTables, Simulation
-from feitian_sim.kernel.measures.metric import Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Tables, get_upper_bound, measure
 from feitian_sim.workloads.hardware.config import RequestsLoad
 from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS as METRICS
 from tests.support.started_loads import started
@@ -33,7 +33,7 @@ def waits_s(cores: int, rate: float, requests: int, seed: int) -> Any:
     (running,) = started(DataCenter(sim, cluster), [load])
     sim.run_until(10**6 * SECOND)
     assert running.check() == []
-    return tables.columns("hardware.request")["waited_s"]
+    return tables.view_columns("hardware.request")["waited_s"]
 
 
 def erlang_c_wait_s(cores: int, rate: float) -> float:
@@ -62,8 +62,8 @@ def test_an_empty_queue_does_not_wait() -> None:
     )
     started(DataCenter(sim, cluster), [load])
     sim.run_until(SECOND)
-    assert tables.columns("hardware.request")["waited_s"].tolist() == [0.0] * 5
-    measured = measure(METRICS, Tables(tables.columns, duration_s=1.0))
+    assert tables.view_columns("hardware.request")["waited_s"].tolist() == [0.0] * 5
+    measured = measure(METRICS, Tables(tables.view_columns, duration_s=1.0))
     assert measured["workloads.request_response_s.mean"] == pytest.approx(0.01)
 
 
@@ -82,7 +82,7 @@ def measured_after(seconds: int, crash_s: int | None = None) -> dict[str, float]
     sim.run_until(seconds * SECOND)
     for probe in sim.final_probes:
         probe()
-    return measure(METRICS, Tables(tables.columns, duration_s=seconds))
+    return measure(METRICS, Tables(tables.view_columns, duration_s=seconds))
 
 
 def test_requests_that_still_wait_count() -> None:
@@ -97,7 +97,7 @@ def test_requests_that_still_wait_count() -> None:
 def test_requests_lost_with_their_machine_are_never_served() -> None:
     values = measured_after(30, crash_s=3)
     assert values["workloads.request_wait_s.count"] == pytest.approx(9, abs=1)
-    assert (values["workloads.request_wait_s.p95"], upper_bound(values["workloads.request_wait_s.p95"])) == (
+    assert (values["workloads.request_wait_s.p95"], get_upper_bound(values["workloads.request_wait_s.p95"])) == (
         pytest.approx(27, abs=1.5),
         np.inf,
     )

@@ -28,7 +28,7 @@ def platform(body: str, duration: str = "20s", racks: int = 4, **options: Any) -
 
 
 def rows(ran: RunResult, kind: str) -> list[dict[str, Any]]:
-    columns = ran.facts.columns(kind)
+    columns = ran.facts.view_columns(kind)
     if not columns:
         return []
     return [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]

@@ -14,7 +14,7 @@ from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load_text
 from feitian_sim.workloads.load_driver import LoadDriver
 from feitian_sim.workloads.paced_config import Load, PacedLoad, ShapedLoad
-from feitian_sim.workloads.rate_curve import rate_curve
+from feitian_sim.workloads.rate_curve import build_rate_curve
 
 SHAPE = {
     "stages": [{"at": "2s", "factor": 3, "rise": "4s"}, {"at": "8s", "factor": 0}, {"at": "10s", "factor": 0.5}],
@@ -61,7 +61,7 @@ def test_poisson_arrivals_follow_the_shape_and_end_with_a_last_stage_of_zero() -
     stages = [*SHAPE["stages"], {"at": "14s", "factor": 0}]
     ran = platform({"kind": "requests", "service": "1us", **SHAPE, "stages": stages}, 300, "poisson").run()
     expected = 600 * np.append(MEANS[:-1], 0)
-    counts = np.histogram(ran.facts.columns("hardware.request")["time_s"], EDGES)[0]
+    counts = np.histogram(ran.facts.view_columns("hardware.request")["time_s"], EDGES)[0]
     assert np.all(np.abs(counts - expected) <= 4 * np.sqrt(expected))
 
 
@@ -69,7 +69,7 @@ def test_poisson_arrivals_follow_the_shape_and_end_with_a_last_stage_of_zero() -
 @pytest.mark.parametrize("budget", [100_000, 5000], ids=["all", "windows"])
 def test_the_batched_model_follows_the_shape(budget: int) -> None:
     ran = platform({**READ, **SHAPE}, 2000, model="batched", request_budget=budget).run()
-    bins = ran.facts.columns("pangu.operation_bin")
+    bins = ran.facts.view_columns("pangu.operation_bin")
     counts = np.histogram(bins["time_s"] - 1e-6, EDGES, weights=bins["count"])[0]
     assert counts == pytest.approx(4000 * MEANS, rel=0.02, abs=15)
     assert bins["simulated"].sum() <= 1.1 * budget
@@ -77,12 +77,12 @@ def test_the_batched_model_follows_the_shape(budget: int) -> None:
 
 def test_a_ramp_multiplies_the_day() -> None:
     shape = {"day": {"length": "20s", "factors": [0, 2]}, "stages": [{"at": "0s", "factor": 3, "rise": "10s"}]}
-    curve = rate_curve(
+    curve = build_rate_curve(
         PacedLoad.model_validate({"arrival": {"kind": "poisson", "rate": "1/s"}, **shape}), Path, 20 * SECOND
     )
     assert curve is not None
     # The integral of (t / 5) (1 + t / 5) from 0 to 10.
-    assert curve.area_ns(0, 10 * SECOND) / SECOND == pytest.approx(10 + 40 / 3, rel=0.002)
+    assert curve.compute_area_ns(0, 10 * SECOND) / SECOND == pytest.approx(10 + 40 / 3, rel=0.002)
 
 
 @pytest.mark.parametrize(
@@ -103,4 +103,4 @@ def test_bad_shapes_are_rejected(load: dict[str, Any], says: str, tmp_path: Path
 def test_a_day_has_a_limited_number_of_points() -> None:
     load = PacedLoad.model_validate({"arrival": {"kind": "poisson", "rate": "1/s"}, "day": {"length": "24ms"}})
     with pytest.raises(ScenarioError, match="at most 1000000 points in a run"):
-        rate_curve(load, Path, 1001 * SECOND)
+        build_rate_curve(load, Path, 1001 * SECOND)

@@ -63,12 +63,12 @@ def test_the_resolved_scenario_has_only_the_named_transaction(setting):
 @pytest.mark.slow
 def test_only_payments_run():
     result = build(load_text(_TPCC, overrides=["load[0].weights={payment: 1}"])).run()
-    assert set(result.tables.column("rds.transaction", "op")) == {"payment"}
+    assert set(result.tables.read_column("rds.transaction", "op")) == {"payment"}
 
 
 @pytest.mark.parametrize("source", [{}, {"workload": "a"}, {"file": "workloada"}])
 def test_ycsb_proportions_replace_those_of_the_defaults_a_preset_or_a_file(source):
-    properties = YcsbLoad(kind="ycsb", clients=1, scanproportion=1, **source).properties({"readproportion": 0.5})
+    properties = YcsbLoad(kind="ycsb", clients=1, scanproportion=1, **source).resolve_properties({"readproportion": 0.5})
     assert [op for op, share in properties.proportions.items() if share] == ["scan"]
 
 

@@ -398,7 +398,7 @@ def test_the_batched_model_rejects_servers(tmp_path):
 @pytest.mark.slow
 def test_a_check_aims_at_the_servers_and_finds_the_missing_sync():
     generator = TrialGenerator(load(CHAIN, ["load[0].syncs=false", "load[0].arrival.rate=40/s"]))
-    trials = [generator.trial(seed) for seed in range(100)]
+    trials = [generator.draw_trial(seed) for seed in range(100)]
     faults = [fault for trial in trials for fault in trial.faults]
     aimed = {fault["kind"] for fault in faults if "plugin.node" in str(fault.get("target"))}
     assert aimed >= {"machine-crash", "process-kill", "process-pause", "network-partition"}
@@ -406,7 +406,7 @@ def test_a_check_aims_at_the_servers_and_finds_the_missing_sync():
     trial, finding = next((trial, found) for trial in trials if (found := evaluate_trial(generator, trial)).failed)
     assert "was acknowledged" in finding.text
     synced = TrialGenerator(load(CHAIN, ["load[0].arrival.rate=40/s"]))
-    assert not evaluate_trial(synced, synced.trial(trial.seed)).failed
+    assert not evaluate_trial(synced, synced.draw_trial(trial.seed)).failed
 
 
 def _check(scenario: Path, profile: str) -> str:

@@ -15,7 +15,7 @@ import pytest
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.workloads.traces import FORMATS, Selection, TraceJob, TraceReading, read_jobs
 from feitian_sim.workloads.traces.dag_names import DagName, read_name
-from feitian_sim.workloads.traces.job import TraceTask, depths, find_cycle
+from feitian_sim.workloads.traces.job import TraceTask, compute_depths, find_cycle
 from feitian_sim.workloads.traces.reading import in_sample
 from tests.support.heap import hide_existing_objects
 
@@ -410,12 +410,12 @@ def test_swf_rows_beyond_the_limit_are_counted_without_being_parsed(tmp_path: Pa
 def test_depths_and_circles_of_graphs() -> None:
     """Depth counts tasks on the longest path; a circle has none and is named."""
     chain = (TraceTask("a", 1), TraceTask("b", 1, parents=(0,)), TraceTask("c", 1, parents=(0, 1)))
-    assert depths(chain) == [1, 2, 3]
+    assert compute_depths(chain) == [1, 2, 3]
     assert find_cycle(chain) == []
     ring = (TraceTask("a", 1, parents=(1,)), TraceTask("b", 1, parents=(0,)))
     assert find_cycle(ring)[0] == find_cycle(ring)[-1]
     with pytest.raises(ValueError, match="in a circle"):
-        depths(ring)
+        compute_depths(ring)
 
 
 # The published files

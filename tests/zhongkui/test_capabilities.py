@@ -28,7 +28,7 @@ from feitian_sim.zhongkui import (
     verify,
 )
 from feitian_sim.zhongkui.encoding import NotCanonical, decode, encode
-from feitian_sim.zhongkui.verify import LONGEST_CHAIN, permits
+from feitian_sim.zhongkui.verify import LONGEST_CHAIN, find_denial_reason
 
 SKEW_NS = 5 * SECOND
 ROOT, ANN, BOB, EVE = (KeyPair(bytes([number]) * 32) for number in range(1, 5))
@@ -150,9 +150,9 @@ def test_a_bad_pattern_is_rejected(text: str) -> None:
 def test_z2_a_capability_permits_what_it_says_until_it_ends() -> None:
     capability = issued()
     assert evaluated(capability) is None
-    assert permits(capability.grant, "read", "pangu://cell/a/b") is None
-    assert permits(capability.grant, "delete", "pangu://cell/a/b") is Reason.NOT_PERMITTED
-    assert permits(capability.grant, "read", "nuwa://cell/a") is Reason.OUTSIDE
+    assert find_denial_reason(capability.grant, "read", "pangu://cell/a/b") is None
+    assert find_denial_reason(capability.grant, "delete", "pangu://cell/a/b") is Reason.NOT_PERMITTED
+    assert find_denial_reason(capability.grant, "read", "nuwa://cell/a") is Reason.OUTSIDE
     assert evaluated(capability, now_ns=7 * DAY + SKEW_NS) is None
     assert evaluated(capability, now_ns=7 * DAY + SKEW_NS + 1) is Reason.EXPIRED
 
@@ -178,8 +178,8 @@ def test_z2_a_chain_that_is_good_permits_no_more_than_each_of_its_links(grants: 
     if evaluated(capability) is not None:
         return
     for permission in ("read", "write"):
-        if permits(capability.grant, permission, resource) is None:
-            assert all(permits(link.grant, permission, resource) is None for link in capability.chain)
+        if find_denial_reason(capability.grant, permission, resource) is None:
+            assert all(find_denial_reason(link.grant, permission, resource) is None for link in capability.chain)
 
 
 # Z3: each reason

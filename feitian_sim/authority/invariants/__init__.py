@@ -14,7 +14,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Zhongkui."""
     permissions = PermissionsAreJustified()
     return [

@@ -52,7 +52,7 @@ class Link:
         """Whether any of this link's patterns matches ``resource``."""
         return any(_compile_pattern(pattern).fullmatch(resource) for pattern in self.resources)
 
-    def excess_over(self, other: Link) -> str:
+    def find_excess_over(self, other: Link) -> str:
         """A permission or pattern of this link that is missing from ``other``; empty if there is none."""
         permissions = [permission for permission in self.permissions if permission not in other.permissions]
         patterns = [pattern for pattern in self.resources if not all(map(other.covers, _list_examples(pattern)))]
@@ -172,7 +172,7 @@ def _find_widening(links: list[Link]) -> str:
             return f"{above.serial} may not be passed on"
         if link.expires_ns > above.expires_ns or link.not_before_ns < above.not_before_ns:
             return f"{link.serial} expires later than {above.serial}, from which it is derived"
-        if excess := link.excess_over(above):
+        if excess := link.find_excess_over(above):
             return f"{link.serial} has {excess}, which {above.serial} above it lacks"
     return ""
 
@@ -236,7 +236,7 @@ class PermissionsAreJustified(Invariant):
         if not held:
             return
         first, new = (self.model.parse_chain(held[place])[0][0] for place in (0, -1))
-        if excess := new.excess_over(first):
+        if excess := new.find_excess_over(first):
             self.violate(now_ns, f"a renewal gave {fact.subject} {excess}, which it did not have before")
         if new.expires_ns > now_ns + self.model.rules.lifetime_ns:
             self.violate(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")

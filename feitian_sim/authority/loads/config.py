@@ -8,7 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import (
     Duration,
-    written,
+    mark_as_text,
 )
 from feitian_sim.workloads.paced_config import Load
 
@@ -19,6 +19,8 @@ class KeyRotationLoad(Load):
     kind: Literal["key-rotation"]
     every: Duration = Field(gt=0, description="Interval between two rotations, in time units.")
     deadline: Duration = Field(
-        default=written("2s"), gt=0, description="Deadline of each request, in time units; default 2s. Source: chosen."
+        default=mark_as_text("2s"),
+        gt=0,
+        description="Deadline of each request, in time units; default 2s. Source: chosen.",
     )
     stop: Duration | None = Field(default=None, description="No request is sent after this time. Default: the end.")

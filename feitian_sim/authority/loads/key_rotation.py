@@ -27,7 +27,7 @@ class KeyRotation:
         machine = context.client_machines[0]
         owner = self._sim.owner(f"load.{self.name}.operator")
         self._operator = ServiceCaller(
-            context.kuafu.endpoint(owner, machine, context.ports(1), context.identities.operator()),
+            context.kuafu.open_endpoint(owner, machine, context.ports(1), context.identities.issue_for_operator()),
             context.cell(NuwaCell).agent(machine).resolver,
             context.stream(self.name, "operator", "retry"),
         )

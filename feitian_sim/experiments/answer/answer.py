@@ -12,7 +12,7 @@ from typing import Any
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
-from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.answer.goals import expand_metric_names
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import LoadResult, list_called_systems, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
@@ -20,7 +20,7 @@ from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
-from feitian_sim.experiments.results.confinement import child
+from feitian_sim.experiments.results.confinement import join_child
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline, divide
@@ -84,7 +84,7 @@ class Answer:
         """Whether there are workloads, and all of them submit jobs."""
         return bool(self.loads) and all(load.noun == "job" for load in self.loads)
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Serialize the findings as the ``answer`` entry of summary.json, without the segments, which follow from it."""
         document: dict[str, Any] = TypeAdapter(Answer).dump_python(self, mode="json", exclude={"timeline": {"segments"}})
         return document
@@ -103,7 +103,7 @@ class Answer:
 
 def store_answer(answer: Answer, folder: Path) -> dict[str, Any]:
     """Return the ``answer`` entry of summary.json. A long timeline is written into ``folder``, and only named there."""
-    document = answer.document()
+    document = answer.dump()
     if len(answer.timeline.triggers) + len(answer.timeline.periods) > _MAX_INLINE_ENTRIES:
         write_json(folder / TIMELINE_FILE, document["timeline"])
         document["timeline"] = TIMELINE_FILE
@@ -115,7 +115,7 @@ def read_answer(summary: Mapping[str, Any], folder: Path) -> Answer:
     try:
         document = dict(summary.get("answer", {}))
         if document.get("timeline") == TIMELINE_FILE:
-            document["timeline"] = json.loads(child(folder, TIMELINE_FILE).read_bytes())
+            document["timeline"] = json.loads(join_child(folder, TIMELINE_FILE).read_bytes())
         return Answer.from_document(document)
     except (OSError, ValueError, TypeError):
         raise EnvironmentFailure(f"{folder}/summary.json is damaged: run the scenario again") from None
@@ -132,7 +132,7 @@ def answer_of(
     loads = measure_loads(scenario, tables, timeline, find_requests, shortfalls)
     if len(timeline.segments) > MAX_SEGMENTS:
         loads = tuple(replace(load, segments=()) for load in loads)
-    summary = select_summary([(loaded, values)], value_names(scenario.shown_metrics, loaded.metrics))
+    summary = select_summary([(loaded, values)], expand_metric_names(scenario.shown_metrics, loaded.metrics))
     job_failures = _count_job_failures(tables)
     return Answer(
         question=" ".join((scenario.question or "").split()),

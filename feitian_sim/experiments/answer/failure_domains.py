@@ -37,7 +37,7 @@ class FailureDomains:
         racks = _find_filled(self._racks, chosen)
         if zones := _find_filled(self._zones, set(racks)):
             return WholeDomains(level="zone", names=zones, members="machines")
-        if not racks or not set(racks).isdisjoint(self._run.column(RACK_UNKNOWN, "rack").tolist()):
+        if not racks or not set(racks).isdisjoint(self._run.read_column(RACK_UNKNOWN, "rack").tolist()):
             return None
         return WholeDomains(level="rack", names=racks, members="machines")
 
@@ -45,7 +45,7 @@ class FailureDomains:
     def _racks(self) -> dict[str, set[str]]:
         racks: dict[str, set[str]] = {}
         for kind in ("hardware.disk_use", "hardware.machine_switched_off"):
-            for machine in self._run.column(kind, "machine").tolist():
+            for machine in self._run.read_column(kind, "machine").tolist():
                 racks.setdefault(machine.partition("/")[0], set()).add(machine)
         return racks
 

@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.metric import Category, Direction, Metric
 from feitian_sim.runtime.workload_metrics import explain_wrong_workload
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.loads import list_workload_names
-from feitian_sim.scenario.metrics import MetricTable, library
+from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class Goal:
     is_surveyed: bool = False
 
 
-def goal_of(name: str, table: MetricTable) -> Goal:
+def build_goal(name: str, table: MetricTable) -> Goal:
     """Return the ``Goal`` for a metric value. Sample counts and unknown names get no preferred direction."""
     try:
         metric, statistic = table.split(name)
@@ -45,22 +45,22 @@ def goal_of(name: str, table: MetricTable) -> Goal:
     )
 
 
-def part_of(name: str) -> str:
+def parse_subsystem(name: str) -> str:
     """Return the subsystem to which a metric or a key of the scenario belongs."""
     return name.partition(".")[0]
 
 
 def get_label(metric: str) -> str:
     """Return the label of a metric value, or its name if it is unknown."""
-    return library().label(metric)
+    return build_metric_table().label(metric)
 
 
-def expectation_label(text: str, metric: str, label: str) -> str:
+def format_expectation_label(text: str, metric: str, label: str) -> str:
     """Replace the metric name in an expectation with its label, as in ``read latency, p99 < 200ms``."""
     return f"{label} {text.strip().removeprefix(metric).strip()}"
 
 
-def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
+def expand_metric_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
     """Expand metric names to value names; a name without a statistic (such as ``.p99``) gets its headline statistics.
 
     Raises ValueError for an unknown name.
@@ -74,7 +74,7 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
 
 def check_workload(option: str, name: str, scenarios: Sequence[Scenario]) -> None:
     """Raise ScenarioError if the metric ``name``, given with ``option``, needs a workload that no scenario has."""
-    metric, _ = library(scenarios[0].subsystems).split(name)
+    metric, _ = build_metric_table(scenarios[0].subsystems).split(name)
     workloads = dict.fromkeys(workload for scenario in scenarios for workload in list_workload_names(scenario.load))
     if problem := explain_wrong_workload(metric, list(workloads)):
         raise ScenarioError(f"{option}: {problem}")

@@ -19,21 +19,21 @@ from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, attribute_times_s, measure
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.platform.requests import collect_load_requests
 
 
 def create_request_finder(
     run_folder: Path, tables: Tables, subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
 ) -> Callable[[str], LoadRequests | None]:
-    """Return a function that returns :func:`requests_of` the load with a name, in the stored run with these tables."""
+    """Return a function from the name of a load to its requests, in the stored run with these tables."""
     lookup = FactLookup(run_folder)
-    ended = [(entry.load, entry.kind) for entry in lookup.requests()]
+    ended = [(entry.load, entry.kind) for entry in lookup.list_requests()]
     binned = lookup.list_binned_kinds()
 
     def find_requests(name: str) -> LoadRequests | None:
         kinds = [kind for load, kind in ended if load == name] or binned
-        return requests_of(tables, name, kinds, subsystems, cuts_s)
+        return collect_load_requests(tables, name, kinds, subsystems, cuts_s)
 
     return find_requests
 
@@ -67,7 +67,7 @@ def find_latency_times_s(requests: LoadRequests, rows: Column | slice, triggers:
 def find_distribution(name: str) -> Metric | None:
     """Return the built-in metric of which ``name`` is a mean, a percentile or a maximum; None for any other value."""
     try:
-        metric, statistic = library().split(name)
+        metric, statistic = build_metric_table().split(name)
     except ValueError:
         # The metrics of a user's own kind of load are unknown without its code.
         return None
@@ -77,5 +77,5 @@ def find_distribution(name: str) -> Metric | None:
 
 def measure_durations(metric: str, tables: Tables) -> Durations | None:
     """Return the sample behind the statistics of a metric of durations; None if it is empty."""
-    sample = library().split(f"{metric}.p50")[0].compute(tables)
+    sample = build_metric_table().split(f"{metric}.p50")[0].compute(tables)
     return sample if isinstance(sample, Durations) and len(sample) else None

@@ -29,7 +29,7 @@ def list_sampled_loads(run: Tables, values: Mapping[str, float]) -> tuple[str, .
     """Return the names of the workloads of which the batched model simulated only a sample of the requests."""
     if values.get(SIMULATED_SHARE, 1.0) >= 1:
         return ()
-    return tuple(dict.fromkeys(run.column("pangu.operation_bin", "load").tolist()))
+    return tuple(dict.fromkeys(run.read_column("pangu.operation_bin", "load").tolist()))
 
 
 def describe_model(*, is_batched: bool) -> str:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.runtime.subsystem import sort_by_dependencies
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 from feitian_sim.scenario import Loaded
 
 #: The title of the values that the scenario names under ``show``, and that no system has in its summary.
@@ -18,8 +18,8 @@ _HARDWARE_ROWS = (
     SummaryRow("hardware.flow_s.mean", "Mean flow completion time"),
     SummaryRow("hardware.flow_s.p99", "p99 flow completion time"),
     SummaryRow("hardware.flows_failed_count", "Flows aborted", if_positive=_FLOWS),
-    if_positive("hardware.cross_zone_bytes", "Traffic between zones"),
-    if_positive("hardware.cross_zone_usd", "Cost of traffic between zones"),
+    show_if_positive("hardware.cross_zone_bytes", "Traffic between zones"),
+    show_if_positive("hardware.cross_zone_usd", "Cost of traffic between zones"),
     SummaryRow("workloads.request_wait_s.mean", "Mean queueing time"),
     SummaryRow("workloads.request_response_s.mean", "Mean response time"),
 )

@@ -16,9 +16,9 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
 from feitian_sim.kernel.fault_traits import find_traits
 from feitian_sim.kernel.measures.incident import Effect, Trigger
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.runtime import trigger_times
-from feitian_sim.runtime.custom_classes import short_kind
+from feitian_sim.runtime.custom_classes import shorten_kind
 from feitian_sim.runtime.decisions import iterate_facts
 
 _MAX_NAMES = 3
@@ -83,7 +83,7 @@ class Window:
     role: str = field(default="", compare=False)
 
 
-def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
+def list_fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     """Every fault of the run in order of its start. Injections of one fault that overlap on a target end in order."""
     ends_s: defaultdict[tuple[str, str], deque[float]] = defaultdict(deque)
     for ended in iterate_facts(run, "faults.ended"):
@@ -191,11 +191,11 @@ def _list_faults(
     run: Tables, descriptions: Mapping[str, str], faults: Sequence[Fault], domains: FailureDomains
 ) -> Iterator[Trigger]:
     severities = {
-        fault.name or f"f{position}-{short_kind(getattr(fault, 'kind', type(fault).__name__))}": format_severity(fault)
+        fault.name or f"f{position}-{shorten_kind(getattr(fault, 'kind', type(fault).__name__))}": format_severity(fault)
         for position, fault in enumerate(faults)
     }
     injections: defaultdict[tuple[str, str, float], list[Window]] = defaultdict(list)
-    for window in fault_windows(run, inf):
+    for window in list_fault_windows(run, inf):
         injections[window.fault, window.kind, window.start_s].append(window)
     for (name, kind, start_s), windows in injections.items():
         # A fault that acts on its targets together records them as one list.
@@ -226,7 +226,7 @@ def _find_drain_end_s(run: Tables, machine: str, start_s: float) -> float:
     """Return when a machine was drained, or added again before that; ``start_s`` if Pangu had nothing to do for it."""
 
     def find_next_s(kind: str, **values: object) -> float:
-        times_s = rows(run.columns(kind), **values).get("time_s", ())
+        times_s = select_rows(run.columns(kind), **values).get("time_s", ())
         return float(next((time_s for time_s in times_s if time_s >= start_s), inf))
 
     added_s = find_next_s(trigger_times.OPERATION_REQUESTED, machine=machine, action="add")

@@ -19,7 +19,7 @@ from feitian_sim.experiments.assessment.rows import (
     list_contenders,
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
-from feitian_sim.experiments.results.statistics import interval
+from feitian_sim.experiments.results.statistics import compute_confidence_interval
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
 from feitian_sim.kernel.measures.phrases import join_words
@@ -168,7 +168,7 @@ def is_tie(table: DesignTable, row: str, best: Column, other: Column) -> bool:
     """Return whether chance explains a difference: over the paired layouts, or within the error of the estimates."""
     pair = (best, other)
     ours, theirs = ([layout[row].value or 0.0 for layout in _list_layouts(table, column)] for column in pair)
-    bounds = interval([our - their for our, their in zip(ours, theirs, strict=True)])
+    bounds = compute_confidence_interval([our - their for our, their in zip(ours, theirs, strict=True)])
     if bounds and bounds[0] <= 0 <= bounds[1]:
         return True
     return all(_overlap(row, layouts) for layouts in zip(*(column.assessments for column in pair), strict=True))

@@ -17,7 +17,7 @@ from scipy.sparse import coo_array, csr_array
 
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints
-from feitian_sim.pangu.survey.layout import distinct_rows
+from feitian_sim.pangu.survey.layout import count_distinct_rows
 
 #: The most sets of one layout that are compared. A layout with more sets is sampled.
 _MAX_SETS = 4096
@@ -42,7 +42,7 @@ class HolderSets:
 
 def list_sets(rows: Ints) -> HolderSets:
     """Return the sets of holders of int64[n, width]."""
-    members, row_counts = distinct_rows(np.sort(rows, axis=1) + 1)
+    members, row_counts = count_distinct_rows(np.sort(rows, axis=1) + 1)
     unseen_ratio = int((row_counts == 1).sum()) / len(rows)
     is_complete = len(members) <= _MAX_SETS and unseen_ratio <= _MAX_UNSEEN_RATIO
     if len(members) > _MAX_SETS:
@@ -62,7 +62,7 @@ def match_sets(old: HolderSets, new: HolderSets) -> float | None:
     return _solve_transport(coo_array(old_features @ new_features.T), old.row_counts, new.row_counts)
 
 
-def number_repeats(rows: Ints) -> Ints:
+def count_earlier_repeats(rows: Ints) -> Ints:
     """Return, for each entry of int64[n, width], how often its value occurs earlier in its row."""
     return np.column_stack([(rows[:, :column] == rows[:, [column]]).sum(axis=1) for column in range(rows.shape[1])])
 
@@ -71,7 +71,7 @@ def encode_holders(rows: Ints, holder_count: int, feature_count: int) -> csr_arr
     """Return a sparse int8[n, feature_count] in which the product of two rows is the number of their common holders."""
     row, column = np.nonzero(rows >= 0)
     # The second piece on a server matches only a second piece.
-    features = (rows + holder_count * number_repeats(rows))[row, column]
+    features = (rows + holder_count * count_earlier_repeats(rows))[row, column]
     return csr_array((np.ones(len(row), dtype=np.int8), (row, features)), shape=(len(rows), feature_count))
 
 

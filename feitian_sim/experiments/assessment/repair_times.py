@@ -82,7 +82,7 @@ def count_timing_requests(design: Design) -> int:
 def _count_closed_clients(design: Design) -> int:
     scenario = design.loaded.scenario
     loads = select_simulated_loads(scenario).values()
-    return sum(load.client_count(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
+    return sum(load.count_clients(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
 
 
 def _time_beside_requests(design: Design, loss: UnitLoss, name: str, request_budget: int) -> _Timing:
@@ -92,7 +92,7 @@ def _time_beside_requests(design: Design, loss: UnitLoss, name: str, request_bud
     for doublings in range(MAX_DOUBLINGS + 1):
         raise_if_requested()
         window_s = choose_window_s(loss.at_risk_s) * 2**doublings
-        at_risk_s, shortfall = design.runs.time_repair(
+        at_risk_s, shortfall = design.runs.measure_repair_time(
             design.losses.create_fault(loss.level, name),
             design.losses.balanced_table,
             select_simulated_loads(steady.scenario),

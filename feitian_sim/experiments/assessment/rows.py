@@ -30,7 +30,7 @@ from feitian_sim.scenario.design_rows import LEVELS as LEVELS
 from feitian_sim.scenario.design_rows import PREFIX as PREFIX
 from feitian_sim.scenario.design_rows import find_row as find_row
 from feitian_sim.scenario.design_rows import split_row_name as split_row_name
-from feitian_sim.scenario.metrics import MetricTable, library
+from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 
 SWITCH = "design.switch_ratio"
 COST_ROWS = ("design.usd_per_year", "design.usd_per_tb_year")
@@ -93,7 +93,7 @@ def list_rows(
     names = dict.fromkeys(name for cells in columns for name in cells)
     if WITHOUT_RACKS not in named and not know_any_rack(columns):
         names.pop(WITHOUT_RACKS, None)
-    return tuple(define_row(name, metrics or library()) for name in sorted(names, key=_find_position))
+    return tuple(define_row(name, metrics or build_metric_table()) for name in sorted(names, key=_find_position))
 
 
 def tabulate_design(
@@ -129,7 +129,9 @@ def define_row(name: str, metrics: MetricTable) -> RowDefinition:
         row = find_row(name)
         return RowDefinition(name=name, label=row.label, unit=row.unit, definition=row.definition)
     metric, _ = metrics.split(name)
-    return RowDefinition(name=name, label=metrics.label(name), unit=metric.unit_of(name), definition=metric.definition)
+    return RowDefinition(
+        name=name, label=metrics.label(name), unit=metric.get_value_unit(name), definition=metric.definition
+    )
 
 
 def format_label(table: DesignTable, row: RowDefinition) -> str:

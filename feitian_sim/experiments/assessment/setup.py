@@ -12,7 +12,7 @@ from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import DOLLARS, format_quantity, format_seconds, pluralize
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 from feitian_sim.pangu.config.cell import HeartbeatConfig, PanguConfig
 from feitian_sim.pangu.config.throttle import UNLIMITED, Throttle
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
@@ -124,7 +124,7 @@ def _describe_throttle(cluster: ClusterConfig, pangu: PanguConfig, *, backfills:
 def _describe_rate(cluster: ClusterConfig, pangu: PanguConfig, throttle: Throttle) -> str:
     """Return the most that one repair can write, with its pauses. A limit that no disk or NIC reaches is not stated."""
     repair = pangu.repair
-    rates_bytes_per_s = [bytes_per_s(rate_bps) for rate_bps in set(throttle.rates_bps.tolist())]
+    rates_bytes_per_s = [convert_to_bytes_per_s(rate_bps) for rate_bps in set(throttle.rates_bps.tolist())]
     pauses = ""
     if repair.dispatch_cost:
         copy_bytes = max(1, pangu.typical_copy_bytes)
@@ -141,7 +141,7 @@ def _describe_rate(cluster: ClusterConfig, pangu: PanguConfig, throttle: Throttl
         rates_bytes_per_s = [float(f"{copy_bytes / duration_s:.2g}") for duration_s in durations_s]
     fastest_disk_bps = max((disk.write_bandwidth for disk in _list_disks(cluster)), default=0)
     fastest_nic_bps = max(kind.machine.nic for kind in cluster.kinds)
-    if min(rates_bytes_per_s) >= bytes_per_s(min(fastest_disk_bps, fastest_nic_bps)):
+    if min(rates_bytes_per_s) >= convert_to_bytes_per_s(min(fastest_disk_bps, fastest_nic_bps)):
         return "each as fast as the disks and the network allow" + (f", but {pauses}" if pauses else "")
     return f"each at up to {_format_range(rates_bytes_per_s, 'B/s')}" + (f", given that {pauses}" if pauses else "")
 

@@ -13,13 +13,13 @@ from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.levels import Disks, Service, levels_of
+from feitian_sim.pangu.survey.levels import Disks, Service, assess_levels
 from feitian_sim.pangu.survey.survey import assign_disks, make_layout
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import RACK_LEVELS
 from feitian_sim.scenario.plugins.loader import report_user_errors
-from feitian_sim.scenario.plugins.quorums import custom_logs
-from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, list_spares, roles
+from feitian_sim.scenario.plugins.quorums import build_custom_logs
+from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, assign_roles, list_spares
 
 
 def measure_survival(design: Design) -> tuple[Survival, ...]:
@@ -32,7 +32,7 @@ def measure_survival(design: Design) -> tuple[Survival, ...]:
     with report_user_errors(tuple(part.own for part in loaded.policies)):
         layout, disks, policy = list_pieces(design)
         service = _describe_service(loaded, design.run, layout.view, policy)
-        levels = levels_of(layout, disks, service, active_pieces=design.config.active_pieces)
+        levels = assess_levels(layout, disks, service, active_pieces=design.config.active_pieces)
     if loaded.scenario.cluster.unknown_racks:
         levels = [survival for survival in levels if survival.level not in RACK_LEVELS]
     return tuple(sorted(levels, key=lambda survival: -survival.unit_count))
@@ -58,7 +58,7 @@ def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, Disks, Placemen
     config = _get_config(loaded)
     sim = Simulation(scenario.seed, run)
     datacenter = DataCenter(sim, scenario.cluster)
-    operations.prepare(sim, datacenter, scenario.operations, roles(scenario), list_spares(scenario))
+    operations.prepare(sim, datacenter, scenario.operations, assign_roles(scenario), list_spares(scenario))
     view = ClusterView.of(datacenter.machines)
     view.alive[:] = [machine.up for machine in datacenter.machines]
     view.joins_later[:] = ~view.alive
@@ -71,9 +71,9 @@ def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, Disks, Placemen
 def _describe_service(loaded: Loaded, run: int, view: ClusterView, policy: PlacementPolicy) -> Service:
     config = _get_config(loaded)
     numbers = {name: number for number, name in enumerate(view.names)}
-    hosts = roles(loaded.scenario)
+    hosts = assign_roles(loaded.scenario)
     quorums = {role: [numbers[name] for name in hosts[role]] for role in (NUWA_ROLE, MASTER_ROLE) if role in hosts}
-    custom_quorums = {role: log.quorums for role, log in custom_logs(loaded.scenario, loaded.policies).items()}
+    custom_quorums = {role: log.quorums for role, log in build_custom_logs(loaded.scenario, loaded.policies).items()}
     if config.code is None or config.codes_on_write:
         return Service(policy, config.min_pieces or config.scheme.width, quorums, custom_quorums)
     # New data is replicated, and coded later.

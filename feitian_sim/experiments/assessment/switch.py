@@ -14,11 +14,11 @@ import numpy as np
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Migration, Missing
 from feitian_sim.experiments.assessment.overlap import (
+    count_earlier_repeats,
     encode_holders,
     list_sets,
     match_patterns,
     match_sets,
-    number_repeats,
 )
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.batched.table.layout import Layout
@@ -189,7 +189,7 @@ def _count_moves(holders: Ints, targets: Ints, scheme: Redundancy) -> Ints:
 
 def _find_held(rows: Ints, holders: Ints) -> Mask:
     """Return which entries of ``rows`` are among the ``holders`` of their row. Each holder counts once."""
-    is_held: Mask = (rows[:, :, np.newaxis] == holders[:, np.newaxis, :]).sum(axis=2) > number_repeats(rows)
+    is_held: Mask = (rows[:, :, np.newaxis] == holders[:, np.newaxis, :]).sum(axis=2) > count_earlier_repeats(rows)
     return is_held
 
 

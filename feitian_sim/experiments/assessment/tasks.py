@@ -25,7 +25,7 @@ from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec, load_spec
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.result import Context, Steps
-from feitian_sim.experiments.studies.study import Point, Study, points_of
+from feitian_sim.experiments.studies.study import Point, Study, expand_axes
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
@@ -172,7 +172,7 @@ def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assump
 
 def _list_points(study: Study, today: Point | None) -> list[Point]:
     """Return all points, also the rejected ones, with today's first."""
-    points = [*study.points, *study.rejected] if study.is_listed else points_of(study.axes)
+    points = [*study.points, *study.rejected] if study.is_listed else expand_axes(study.axes)
     return sorted(points, key=lambda point: point != today)
 
 

@@ -9,7 +9,7 @@ from feitian_sim.experiments.assessment.observed import index_written_loads, rel
 from feitian_sim.experiments.studies.axis_checks import Assignment, list_assignments
 from feitian_sim.experiments.studies.incidents import explain_missing_unit
 from feitian_sim.experiments.studies.request import StudyRequest
-from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, is_condition_axis
+from feitian_sim.experiments.studies.study import Axes, Point, Study, is_condition_axis, resolve_axes
 from feitian_sim.experiments.studies.variant_warnings import warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
@@ -49,7 +49,7 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     written = load(request.scenario, request.overrides, data=request.data, subsystems=request.subsystems, lint=False)
     axes = _list_axes(written, request.axes)
     _check_not_shared(written.scenario, axes)
-    study = request.model_copy(update={"axes": axes}).study(
+    study = request.model_copy(update={"axes": axes}).load_study(
         own_sweep="optional" if axes else "ignored", lint=False, lints_base=False
     )
     variants = {}
@@ -101,7 +101,7 @@ def _list_axes(written: Loaded, given: Axes) -> Axes:
         raise ScenarioError(f"all designs meet the same faults, and no operations: leave out the axis {key}")
     if not (given or written.scenario.sweep or written.scenario.variants):
         return {}
-    axes = axes_of(written, given, adds_conditions=False)
+    axes = resolve_axes(written, given, adds_conditions=False)
     if given:
         return axes
     return {

@@ -13,10 +13,10 @@ from feitian_sim.kernel import Duration, ScenarioError
 from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.runtime.subsystem import every_server
 from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.load_kinds import kind_of, load_kinds
+from feitian_sim.scenario.load_kinds import find_load_kind, load_kinds
 from feitian_sim.scenario.plugins.servers import is_plugin_name, may_start_servers
 from feitian_sim.scenario.renamed import rename_or_suggestion
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 
 #: A duration is a timeout if its key has one of these words, as in ``attempt_timeout`` or ``collect_after``.
 _TIMEOUT_WORDS = ("timeout", "lease", "session", "deadline", "ttl", "grace", "wait", "idle", "after", "within")
@@ -32,7 +32,7 @@ def focus(scenario: Scenario) -> tuple[str, ...]:
     ``check.focus`` names a system that does not run.
     """
     check = scenario.check or CheckConfig()
-    running = tuple(_configs(scenario))
+    running = tuple(_collect_configs(scenario))
     if check.focus is not None:
         for name in check.focus:
             if name not in running:
@@ -41,7 +41,7 @@ def focus(scenario: Scenario) -> tuple[str, ...]:
                 )
         return tuple(dict.fromkeys(check.focus))
     kinds = load_kinds(scenario.subsystems)
-    early = [kind_of(load, kinds) for load in scenario.load if getattr(load, "start", 0) < check.faults_until]
+    early = [find_load_kind(load, kinds) for load in scenario.load if getattr(load, "start", 0) < check.faults_until]
     # A load names the system that serves it first.
     served = {kind.needs[0] for kind in early if kind is not None and kind.needs and not kind.disruptive}
     return tuple(name for name in running if name in served)
@@ -53,10 +53,11 @@ def focus_roles(scenario: Scenario, targeted_roles: Iterable[str] = ()) -> dict[
     For example, ``{"odps": ("odps.master", "fuxi.worker", "fuxi.jobmaster")}``. The roles of users' servers among
     ``targeted_roles`` form the system ``plugin``, unless ``check.focus`` leaves it out.
     """
-    hosted = roles(scenario)
+    hosted = assign_roles(scenario)
     hosts = {subsystem.name: subsystem.runs_in for subsystem in scenario.subsystems}
     by_system = {
-        name: (*(role for role in hosted if _system_of(role) == name), *hosts.get(name, ())) for name in focus(scenario)
+        name: (*(role for role in hosted if _parse_system(role) == name), *hosts.get(name, ()))
+        for name in focus(scenario)
     }
     plugin_roles = tuple(filter(is_plugin_name, targeted_roles))
     if plugin_roles and (PLUGIN in by_system or (scenario.check or CheckConfig()).focus is None):
@@ -72,32 +73,40 @@ def aim(scenario: Scenario, cluster: FaultTargets) -> Aim:
     """
     by_system = focus_roles(scenario, cluster.roles)
     targets = (
-        tuple(_targets(scenario, role, len(cluster.roles[role])) for role in of_system if role in cluster.restartable)
+        tuple(
+            _list_role_targets(scenario, role, len(cluster.roles[role]))
+            for role in of_system
+            if role in cluster.restartable
+        )
         for of_system in by_system.values()
     )
-    until_ns, configs = (scenario.check or CheckConfig()).faults_until, _configs(scenario)
-    near = dict.fromkeys((*by_system, *(_system_of(role) for of_system in by_system.values() for role in of_system)))
+    until_ns, configs = (scenario.check or CheckConfig()).faults_until, _collect_configs(scenario)
+    near = dict.fromkeys((*by_system, *(_parse_system(role) for of_system in by_system.values() for role in of_system)))
     pools = (
-        tuple(sorted({time_ns for name in names for time_ns in timeouts(configs[name]) if 0 < time_ns < 0.9 * until_ns}))
+        tuple(
+            sorted(
+                {time_ns for name in names for time_ns in list_timeouts_ns(configs[name]) if 0 < time_ns < 0.9 * until_ns}
+            )
+        )
         for names in (by_system, near, configs)
     )
     return Aim(tuple(filter(None, targets)), tuple(filter(None, pools)))
 
 
-def timeouts(config: Any) -> Iterator[int]:
+def list_timeouts_ns(config: Any) -> Iterator[int]:
     """Yield the timeouts, leases and deadlines at any depth of a configuration, in nanoseconds."""
     if isinstance(config, BaseModel):
         for key, field in type(config).model_fields.items():
             value = getattr(config, key)
             if not isinstance(value, int):
-                yield from timeouts(value)
+                yield from list_timeouts_ns(value)
             elif is_duration(field.annotation, *field.metadata) and any(
                 word in _TIMEOUT_WORDS for word in key.split("_")
             ):
                 yield value
     elif isinstance(config, (tuple, Mapping)):
         for item in config.values() if isinstance(config, Mapping) else config:
-            yield from timeouts(item)
+            yield from list_timeouts_ns(item)
 
 
 def is_duration(*annotations: Any) -> bool:
@@ -105,7 +114,7 @@ def is_duration(*annotations: Any) -> bool:
     return any(part is _PARSES_DURATION or is_duration(*get_args(part)) for part in annotations)
 
 
-def _targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:
+def _list_role_targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:
     """Return the equally likely ways to name one process of ``role``."""
     if any(role in subsystem.runs_in for subsystem in scenario.subsystems):
         # Every server has such a process, and most of them are idle.
@@ -120,11 +129,11 @@ def _targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:
     return ranks
 
 
-def _configs(scenario: Scenario) -> dict[str, Any]:
+def _collect_configs(scenario: Scenario) -> dict[str, Any]:
     """The configuration of each system that runs. Kuafu is in every scenario. Users' servers have none."""
-    configs = {**scenario.configured(), "kuafu": scenario.kuafu}
+    configs = {**scenario.collect_configs(), "kuafu": scenario.kuafu}
     return {**configs, PLUGIN: None} if may_start_servers(scenario) else configs
 
 
-def _system_of(role: str) -> str:
+def _parse_system(role: str) -> str:
     return role.partition(".")[0]

@@ -17,9 +17,9 @@ from typing import Any
 from feitian_sim.experiments.check.aim import focus_roles
 from feitian_sim.faults.swarm.fault_sampler import FaultTargets, Line
 from feitian_sim.faults.swarm.trigger_sampler import Occurrence
-from feitian_sim.faults.triggers import MESSAGE_FACTS, caller_of, find_parties, has_role, list_declared_facts
+from feitian_sim.faults.triggers import MESSAGE_FACTS, find_parties, get_caller, has_role, list_declared_facts
 from feitian_sim.kernel import FactBus, Owner, disable_gc
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import Platform
 
@@ -29,28 +29,28 @@ _NO_STEPS = ("faults", "hardware", "history", "kernel", "kuafu", "run", "workloa
 _LOOKUPS = 20
 
 
-def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTargets) -> tuple[Occurrence, ...]:
+def take_census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTargets) -> tuple[Occurrence, ...]:
     """Return what occurs at servers, and all calls, sorted. ``with_faults(lines)``: the scenario with these faults."""
     fault_free = with_faults(())
     assert fault_free.scenario.check is not None
     until_ns, focus = fault_free.scenario.check.faults_until, focus_roles(fault_free.scenario, targets.roles)
     roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
-    found = _observe_first_phase(fault_free, targets, roles, until_ns)
+    occurrences = _observe_first_phase(fault_free, targets, roles, until_ns)
     for key, seen in _observe_first_phase(
-        with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns
+        with_faults(_build_census_faults(targets, roles, until_ns)), targets, roles, until_ns
     ).items():
-        found.setdefault(key, replace(seen, follows_faults=True))
+        occurrences.setdefault(key, replace(seen, follows_faults=True))
     for kind, is_canonical in list_declared_facts().items():
         if is_canonical and kind.partition(".")[0] in focus:
-            found.setdefault(("fact", kind, ""), Occurrence("fact", kind))
+            occurrences.setdefault(("fact", kind, ""), Occurrence("fact", kind))
     return tuple(
         replace(seen, in_focus=seen.name.partition(".")[0] in focus)
-        for _, seen in sorted(found.items())
+        for _, seen in sorted(occurrences.items())
         if seen.processes or seen.key == "reply"
     )
 
 
-def _failures(targets: FaultTargets, roles: Collection[str], until_ns: int) -> list[Line]:
+def _build_census_faults(targets: FaultTargets, roles: Collection[str], until_ns: int) -> list[Line]:
     """Crash the machine of a follower and then of the leader of each group under check, and kill its other roles."""
 
     def crash(percent: int, target: Line) -> Line:
@@ -81,10 +81,10 @@ def _observe_first_phase(
         if key == "fact":
             which = key, fact.kind, ""
         else:
-            if (owner := caller_of(fact)) not in callers:
+            if (owner := get_caller(fact)) not in callers:
                 hosting = (role for role in targets.restartable if has_role(owner, role, platform.daemons))
                 callers[owner] = next(hosting, "")
-            which = key, method_name(fact.payload_class), callers[owner]
+            which = key, format_method_name(fact.payload_class), callers[owner]
         counts[which] += 1
         if counts[which] <= _LOOKUPS and not (which in found and found[which].processes):
             of_fact = {party: find_parties(fact, party, platform.daemons) for party in ("emitter", "peer")}

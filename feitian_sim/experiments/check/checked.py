@@ -14,11 +14,11 @@ from feitian_sim.experiments.check.seed_search import (
     SearchResult,
     check_without_faults,
     reject_idle_invariants,
-    remedies,
+    suggest_remedies,
 )
 from feitian_sim.experiments.check.shrink import Shrinker
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.experiments.results.manifest import total_digest
+from feitian_sim.experiments.results.manifest import combine_digests
 from feitian_sim.experiments.results.store import probe, wrap_os_errors
 from feitian_sim.kernel import InvariantError
 
@@ -45,7 +45,7 @@ class Checked:
         """Whether an invariant was violated or (despite enough seeds) never evaluated, or a rerun diverged."""
         return bool(self.found.failed or self.leaks or self.unevaluated)
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Return the result as a JSON-serializable dict."""
         generator, found, kept, leaks = self.generator, self.found, self.kept, self.leaks
         paths = {saved.finding.seed: (str(saved.path), saved) for saved in kept}
@@ -69,7 +69,7 @@ class Checked:
             "scenario": generator.loaded.scenario.name,
             "profile": generator.profile,
             "seeds": found.seeds,
-            "digest": total_digest([found.digests[seed] for seed in sorted(found.digests)]),
+            "digest": combine_digests([found.digests[seed] for seed in sorted(found.digests)]),
             "events": found.events,
             "growth": [dict(zip(("seeds", "events", "behaviours"), row, strict=True)) for row in found.growth],
             "failed": failed,
@@ -81,7 +81,7 @@ class Checked:
             "excused": {
                 name: {"uses": uses, "seeds": found.excused_seeds[name]} for name, uses in sorted(found.excused.items())
             },
-            "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found).items()},
+            "remedies": {name: remedy for name, (_, remedy) in suggest_remedies(generator, found).items()},
             "reached": dict(sorted(found.reached.items())),
             "never_reached": list(found.unreached),
         }
@@ -102,7 +102,7 @@ def prepare(generators: Sequence[TrialGenerator], output: Path | None) -> None:
             report = f"{finding.label} at {finding.time_ns / 1e9:.6f} s: {finding.text}"
             if output is not None:
                 faultless = TrialGenerator(generator.loaded, "none")
-                shrunk = Shrinker(faultless, faultless.trial(finding.seed), finding).run()
+                shrunk = Shrinker(faultless, faultless.draw_trial(finding.seed), finding).run()
                 report = keep(faultless, shrunk, finding, output).format_report()
             raise InvariantError(f"{generator.loaded.path} fails before any random fault is tried\n\n{report}")
 
@@ -125,7 +125,7 @@ def _shrink_and_save(
     kept = []
     for finding in found.failed[:SHRUNK]:
         notify(f"seed {finding.seed} violates {finding.label}; shrinking it ...")
-        shrinker = Shrinker(generator, generator.trial(finding.seed), finding)
+        shrinker = Shrinker(generator, generator.draw_trial(finding.seed), finding)
         try:
             shrunk = shrinker.run()
         except KeyboardInterrupt as error:

@@ -23,7 +23,7 @@ _MARGINS = {"events": (4, 2000), "timers": (1.5, 2), "messages_per_s": (2, 20)}
 
 def measure_limits(generator: TrialGenerator, trial: Trial) -> dict[str, int]:
     """Run ``trial`` without its faults, and return the limits by gauge; none if that run violates an invariant."""
-    loaded = generator.scenario(replace(trial, faults=(), invariants=(), limits={}))
+    loaded = generator.build_scenario(replace(trial, faults=(), invariants=(), limits={}))
     check = generator.check if loaded.scenario.check is None else loaded.scenario.check
     scenario = loaded.scenario.model_copy(update={"check": check.model_copy(update={"end_early": None})})
     platform, peaks = Platform(replace(loaded, scenario=scenario), 0, tables=False), dict[str, int]()
@@ -46,7 +46,7 @@ def measure_limits(generator: TrialGenerator, trial: Trial) -> dict[str, int]:
     return {gauge: round(factor * peaks[gauge] + each * machines) for gauge, (factor, each) in margins.items()}
 
 
-def scenario_limits(generator: TrialGenerator) -> Mapping[str, int]:
+def measure_scenario_limits(generator: TrialGenerator) -> Mapping[str, int]:
     """Return the limits of the scenario as written, with all its loads."""
-    trial = generator.trial(generator.loaded.scenario.seed, triggers=False)
+    trial = generator.draw_trial(generator.loaded.scenario.seed, triggers=False)
     return measure_limits(generator, replace(trial, loads=generator.loads, knobs=()))

@@ -23,7 +23,7 @@ from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import Fact, FactBus
 from feitian_sim.kuafu.call import ErrorKind
 from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario import Scenario
 from feitian_sim.zhongkui.verify import Reason
@@ -46,7 +46,7 @@ class Tally:
     """Counts the faults, messages and error codes of one run. ``fault_kinds``: the kinds that can be injected."""
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
-        configured = scenario.configured()
+        configured = scenario.collect_configs()
         with_codes = [
             subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.error_codes
         ]
@@ -63,8 +63,8 @@ class Tally:
     def subscribe(self, facts: FactBus) -> None:
         """Start counting; to be called before the platform is built."""
         facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
-        facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
-        facts.subscribe(MessageReceived, lambda _, fact: self._add("messages", method_name(fact.message_class)))
+        facts.subscribe(MessageServed, lambda _, fact: self._add("messages", format_method_name(fact.message_class), 0))
+        facts.subscribe(MessageReceived, lambda _, fact: self._add("messages", format_method_name(fact.message_class)))
         facts.subscribe(MessageDenied, lambda _, fact: self._add("rejections", f"zhongkui.{fact.reason}"))
         facts.subscribe(ResultReceived, self._on_call_ended)
 
@@ -95,7 +95,7 @@ class Behaviours:
         self._first_ns: dict[tuple[str, ...], int] = {}
         self._last: dict[str, dict[Any, str]] = {}
 
-    def of(self, what: type[Fact]) -> Callable[[int, Any], None] | None:
+    def create_subscriber(self, what: type[Fact]) -> Callable[[int, Any], None] | None:
         """Return the subscriber for one class of facts; see :meth:`~feitian_sim.kernel.FactBus.observe`."""
         kind, first_ns = what.kind, self._first_ns
         if kind.startswith(_NO_BEHAVIOUR):
@@ -145,10 +145,10 @@ class Coverage:
         self.times.update(other.times)
         self.seeds.update(other.seeds)
 
-    def names(self, group: Group) -> list[str]:
+    def list_names(self, group: Group) -> list[str]:
         """Return the sorted item names of one coverage category, such as faults or messages."""
-        return sorted(name for of, name in self.times if of == group)
+        return sorted(name for item_group, name in self.times if item_group == group)
 
-    def never(self, group: Group) -> list[str]:
+    def list_unexercised(self, group: Group) -> list[str]:
         """Return the items of one coverage category that no seed exercised."""
-        return [name for name in self.names(group) if not self.times[group, name]]
+        return [name for name in self.list_names(group) if not self.times[group, name]]

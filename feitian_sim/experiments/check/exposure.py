@@ -46,7 +46,7 @@ class Exposure:
         if is_done and self._first_ns.get(load) is None:
             self._first_ns[load] = now_ns
 
-    def warnings(self, scenario: Scenario, check: CheckConfig) -> Iterator[str]:
+    def list_warnings(self, scenario: Scenario, check: CheckConfig) -> Iterator[str]:
         """Yield a warning for each such load. One that starts after the faults tests recovery, unless all loads do."""
         loads = dict(zip(load_names(scenario.load), scenario.load, strict=True))
         early = [name for name, load in loads.items() if getattr(load, "start", 0) < check.faults_until]

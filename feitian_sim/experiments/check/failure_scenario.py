@@ -20,13 +20,13 @@ from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, e
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.replay.message_recording import MAX_MESSAGES
-from feitian_sim.experiments.results.confinement import child, make_folder, write_file
+from feitian_sim.experiments.results.confinement import join_child, make_folder, write_file
 from feitian_sim.kernel import MICROSECOND, MILLISECOND, EnvironmentFailure, FactBus, InvariantError
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.kuafu.facts import MessageSent, ResultSent
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from feitian_sim.scenario.platform.wiring import Platform
 
 #: Number of facts that are shown before a violation.
@@ -86,9 +86,9 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     claim = f"Does {finding.invariant} hold: {finding.claim}?"
     if finding.invariant == ASSERTION:
         claim = f"Does the assertion in {finding.name} hold?"
-    text = text_in_folder(generator.document(trial, name, claim), generator.loaded, folder)
+    text = format_relocated_scenario(generator.dump_scenario(trial, name, claim), generator.loaded, folder)
     # The same seed gives another failure under another profile or with another content of the scenario.
-    path = child(folder, f"{name}-{generator.profile}-{generator.loaded.config_hash}.yaml")
+    path = join_child(folder, f"{name}-{generator.profile}-{generator.loaded.config_hash}.yaml")
     try:
         write_file(make_folder(folder), path.name, text)
     except OSError as error:
@@ -98,7 +98,7 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     replays = (
         find_violated_invariant(loaded) == find_violated_invariant(loaded, last_messages.subscribe) == finding.invariant
     )
-    given_dirs = [directory for directory in generator.loaded.data_dirs if directory not in data_dirs(())]
+    given_dirs = [directory for directory in generator.loaded.data_dirs if directory not in list_data_dirs(())]
     data = [word for directory in given_dirs for word in ("--data", str(directory))]
     diagram = []
     # A run that ends with an unhandled error leaves no results.
@@ -111,7 +111,7 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
         shrunk=shrunk,
         path=path,
         replays=replays,
-        facts=facts_before(generator, trial),
+        facts=list_facts_before_violation(generator, trial),
         replay_command=shlex.join(["feitian", "run", str(path), *data, "--no-figures", "-o", str(folder)]),
         diagram_command=shlex.join(diagram),
     )
@@ -158,12 +158,12 @@ def _format_inline(value: object) -> str:
     return out.getvalue().strip()
 
 
-def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
+def format_relocated_scenario(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
     """Render a scenario derived from ``origin`` as YAML text for a file in ``folder``.
 
     Paths of the tables, traces and classes next to the original file are rewritten relative to ``folder``.
     """
-    ways = {
+    relative_paths = {
         name: Path(os.path.relpath((origin.base_dir / name).resolve(), folder.resolve())).as_posix()
         for name in origin.inputs
         if (origin.base_dir / name).is_file()
@@ -177,13 +177,13 @@ def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> st
         if isinstance(value, str):
             # A class of the user is ``file.py:Class``.
             name, colon, rest = value.partition(":")
-            return ways.get(name, name) + colon + rest
+            return relative_paths.get(name, name) + colon + rest
         return value
 
-    return scenario_text(relocate_paths(document))
+    return format_scenario(relocate_paths(document))
 
 
-def scenario_text(document: dict[str, Any]) -> str:
+def format_scenario(document: dict[str, Any]) -> str:
     """A scenario as the text of a YAML file."""
     writer = YAML(typ="safe", pure=True)
     writer.default_flow_style = None
@@ -207,7 +207,7 @@ def find_violated_invariant(loaded: Loaded, subscribe: Callable[[FactBus], None]
     return ""
 
 
-def facts_before(generator: TrialGenerator, trial: Trial) -> tuple[str, ...]:
+def list_facts_before_violation(generator: TrialGenerator, trial: Trial) -> tuple[str, ...]:
     """The last facts before the violation; the run is repeated, because facts are not kept during the search."""
     lines: list[str] = []
     every_ns = generator.loaded.scenario.sampling_ns

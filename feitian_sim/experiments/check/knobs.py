@@ -16,10 +16,10 @@ from pydantic import BaseModel, TypeAdapter
 from feitian_sim.kernel import SECOND, Distribution, ScenarioError, Stream
 from feitian_sim.kernel.settings.knobs import GivingUp, IfDefault, Knob, OneOf, Scales
 from feitian_sim.runtime.lint import KeyPath, format_key_path
-from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.runtime.option_lint import walk_models
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.load import with_settings
-from feitian_sim.scenario.load_kinds import kind_of, load_kinds
+from feitian_sim.scenario.load_kinds import find_load_kind, load_kinds
 
 Setting = tuple[str, Any]
 
@@ -52,13 +52,17 @@ class Knobs:
         self._focus = focus
         self._listed = scenario.check.knobs or {}
         phase_ns = max(scenario.check.faults_until, 2 * timeout_ns)
-        paces_ns = [pace_ns for pace_ns in _paces_ns(scenario, scenario.check.faults_until) if pace_ns] or [timeout_ns]
+        paces_ns = [pace_ns for pace_ns in _list_paces_ns(scenario, scenario.check.faults_until) if pace_ns] or [
+            timeout_ns
+        ]
         total_pace_ns = int(1 / fsum(1 / pace_ns for pace_ns in paces_ns))
-        self._scales = Scales(_sizes(scenario), min(timeout_ns, *paces_ns), min(timeout_ns, total_pace_ns), phase_ns)
+        self._scales = Scales(
+            _list_load_sizes(scenario), min(timeout_ns, *paces_ns), min(timeout_ns, total_pace_ns), phase_ns
+        )
         #: The options with a declared range, except those for which ``check.knobs`` lists values.
         self.options = tuple(
             option
-            for option in (_options(scenario) if scenario.check.randomize else ())
+            for option in (_list_options(scenario) if scenario.check.randomize else ())
             if not any(f"{option.key}.".startswith(f"{key}.") for key in self._listed)
         )
         self._latest: tuple[Sequence[Setting], tuple[Setting, ...], Scenario] = ((), (), scenario)
@@ -109,18 +113,18 @@ class Knobs:
 
 def _list_parts(scenario: Scenario) -> Iterator[tuple[str, KeyPath, object]]:
     """Yield the section of each system, and each load with the system that serves it: system, path and value."""
-    for system in dict.fromkeys(("kuafu", *scenario.configured())):
+    for system in dict.fromkeys(("kuafu", *scenario.collect_configs())):
         yield system, (system,), getattr(scenario, system)
     kinds = load_kinds(scenario.subsystems)
     for index, load in enumerate(scenario.load):
-        kind = kind_of(load, kinds)
+        kind = find_load_kind(load, kinds)
         if kind is not None and kind.needs:
             yield kind.needs[0], ("load", index), load
 
 
-def _options(scenario: Scenario) -> Iterator[Option]:
+def _list_options(scenario: Scenario) -> Iterator[Option]:
     for system, root, part in _list_parts(scenario):
-        for path, section in models_in(part, root):
+        for path, section in walk_models(part, root):
             for name, knob in list_declared_knobs(type(section)).items():
                 if isinstance(knob, GivingUp) and not getattr(section, "is_checked_giving_up", False):
                     continue
@@ -151,14 +155,14 @@ def list_declared_knobs(model: type[BaseModel]) -> dict[str, Knob]:
     }
 
 
-def _sizes(scenario: Scenario) -> tuple[int, ...]:
+def _list_load_sizes(scenario: Scenario) -> tuple[int, ...]:
     """The sizes that the loads name, in bytes; of a distribution its median."""
-    found = (value for _, part in models_in(scenario.load) for name, value in part if name.endswith("size"))
-    sizes = (int(value.quantile(0.5)) if isinstance(value, Distribution) else value for value in found)
+    values = (value for _, part in walk_models(scenario.load) for name, value in part if name.endswith("size"))
+    sizes = (int(value.quantile(0.5)) if isinstance(value, Distribution) else value for value in values)
     return tuple(sorted({size for size in sizes if isinstance(size, int)}))
 
 
-def _paces_ns(scenario: Scenario, until_ns: int) -> Iterator[int]:
+def _list_paces_ns(scenario: Scenario, until_ns: int) -> Iterator[int]:
     """The mean time between two operations of each load that has an arrival rate or a think time.
 
     Loads that start at ``until_ns`` or later only read back after the faults, and count only if there are no others.

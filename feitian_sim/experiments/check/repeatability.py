@@ -16,10 +16,10 @@ from pathlib import Path
 
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.experiments.runs.same_code import build_child_environment
 from feitian_sim.kernel.problem import DICT_NAME
 from feitian_sim.scenario import load
-from feitian_sim.scenario.plugins.session_classes import active_classes
+from feitian_sim.scenario.plugins.session_classes import get_active_classes
 from feitian_sim.scenario.source.in_memory import InMemory
 
 _HASH_SEEDS = ("11", "12")
@@ -27,23 +27,25 @@ _HASH_SEEDS = ("11", "12")
 
 def check_repeatable(generator: TrialGenerator, seed: int) -> list[str]:
     """Run a seed three times, and return a message if the digests differ; otherwise an empty list."""
-    trial = generator.trial(seed)
+    trial = generator.draw_trial(seed)
     first = evaluate_trial(generator, trial)
     digests = {"this process": first.digest, "this process again": evaluate_trial(generator, trial).digest}
     # A class that was passed from Python exists in no other process.
-    if not ((classes := active_classes()) and classes.given):
-        digests["another process"] = _elsewhere(generator, seed, first.limits)
+    if not ((classes := get_active_classes()) and classes.given):
+        digests["another process"] = _compute_digest_in_child(generator, seed, first.limits)
     if len({*digests.values()}) == 1:
         return []
     text = ", ".join(f"{where} {digest[:16]}" for where, digest in digests.items())
     return [f"seed {seed} gives different digests: {text}; `feitian diff` finds the first event that differs"]
 
 
-def _elsewhere(generator: TrialGenerator, seed: int, limits: Mapping[str, int] | None) -> str:
+def _compute_digest_in_child(generator: TrialGenerator, seed: int, limits: Mapping[str, int] | None) -> str:
     """Return the seed's digest from another process. ``limits``: those that stopped it here, if any."""
     # A hash seed other than this process's.
-    mine = os.environ.get("PYTHONHASHSEED", "")
-    variables = environment() | {"PYTHONHASHSEED": next(hash_seed for hash_seed in _HASH_SEEDS if hash_seed != mine)}
+    own_hash_seed = os.environ.get("PYTHONHASHSEED", "")
+    variables = build_child_environment() | {
+        "PYTHONHASHSEED": next(hash_seed for hash_seed in _HASH_SEEDS if hash_seed != own_hash_seed)
+    }
     command = [
         sys.executable,
         "-m",
@@ -64,7 +66,7 @@ def main() -> None:
     path, profile, seed, limits, *overrides = sys.argv[1:]
     origin = InMemory(sys.stdin.read(), Path(path).parent) if Path(path).name == DICT_NAME else path
     generator = TrialGenerator(load(origin, overrides), profile)
-    trial = replace(generator.trial(int(seed)), limits=json.loads(limits))
+    trial = replace(generator.draw_trial(int(seed)), limits=json.loads(limits))
     sys.stdout.write(evaluate_trial(generator, trial).digest)
 
 

@@ -108,9 +108,11 @@ def _simulate_and_judge(
     own = tuple(part.own for part in generator.loaded.policies)
     tally = Tally(generator.loaded.scenario, generator.fault_kinds) if coverage else None
     try:
-        platform = Platform(generator.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
+        platform = Platform(
+            generator.build_scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None
+        )
         if seen is not None:
-            platform.sim.facts.observe(seen.of)
+            platform.sim.facts.observe(seen.create_subscriber)
         if recorder is not None:
             recorder(platform.sim)
         platform.simulate()

@@ -17,19 +17,19 @@ from itertools import islice
 from pathlib import Path
 
 from feitian_sim.checking.invariant import ASSERTION, Invariant
-from feitian_sim.experiments.check.cost_limits import scenario_limits
+from feitian_sim.experiments.check.cost_limits import measure_scenario_limits
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.exposure import Exposure
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
-from feitian_sim.experiments.runs.executors import one_process, wait_for_any
+from feitian_sim.experiments.runs.executors import create_single_process_pool, wait_for_any
 from feitian_sim.faults.swarm.swarm import can_draw_faults
 from feitian_sim.faults.swarm.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import list_invariants
-from feitian_sim.scenario.platform.wiring import checker_of
+from feitian_sim.scenario.platform.wiring import create_checker
 from feitian_sim.scenario.source.in_memory import Origin
 
 #: Maximum seeds per batch, and minimum batches per worker: all workers then end at about the same time.
@@ -91,7 +91,7 @@ class SearchResult:
         if finding.failed:
             self.failed.append(finding)
 
-    def behaviours_after(self, seeds: int) -> int:
+    def count_behaviours_after(self, seeds: int) -> int:
         """Return the number of distinct behaviours that the first ``seeds`` seeds reached."""
         return max((count for done, _, count in self.growth if done <= seeds), default=0)
 
@@ -100,7 +100,7 @@ class SearchResult:
         """Invariants that were never evaluated."""
         return tuple(name for name, count in self.evaluated.items() if not count)
 
-    def excuses_of(self, invariant: str) -> list[str]:
+    def list_excuses(self, invariant: str) -> list[str]:
         """Return the excuses (``invariant id/name``) that the invariant with this id has used."""
         return sorted(name for name in self.excused if name.startswith(f"{invariant}/"))
 
@@ -129,11 +129,13 @@ def search_seeds(
     if seeds is None and budget is None:
         seeds = generator.check.seeds
     if generator.limits is None:
-        generator.limits = scenario_limits(generator)
+        generator.limits = measure_scenario_limits(generator)
     found = SearchResult()
     numbers = range(first, first + (seeds or sys.maxsize))
     size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
-    pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 and len(numbers) > 1 else []
+    pools = (
+        [create_single_process_pool() for _ in range(min(jobs, len(numbers)))] if jobs > 1 and len(numbers) > 1 else []
+    )
 
     findings = (
         _run_in_workers(generator, iter(numbers), pools, size, coverage)
@@ -160,7 +162,7 @@ def search_seeds(
 
 
 def _evaluate(generator: TrialGenerator, seed: int, coverage: bool) -> Finding:
-    return evaluate_trial(generator, generator.trial(seed), coverage=coverage, behaviours=True)
+    return evaluate_trial(generator, generator.draw_trial(seed), coverage=coverage, behaviours=True)
 
 
 def _run_in_workers(
@@ -191,7 +193,7 @@ def _run_in_workers(
 
 
 @cache
-def _generator(path: Origin, overrides: tuple[str, ...], data: tuple[Path, ...], profile: str) -> TrialGenerator:
+def _load_generator(path: Origin, overrides: tuple[str, ...], data: tuple[Path, ...], profile: str) -> TrialGenerator:
     return TrialGenerator(load(path, overrides, data=data), profile)
 
 
@@ -206,25 +208,25 @@ def evaluate_batch(
     limits: Mapping[str, int] | None,
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
-    generator = _generator(path, overrides, data, profile)
+    generator = _load_generator(path, overrides, data, profile)
     generator.limits = limits
     if kinds is not None:
         generator.trigger_kinds = kinds
     return [_evaluate(generator, seed, coverage) for seed in seeds]
 
 
-def remedies(generator: TrialGenerator, found: SearchResult) -> dict[str, tuple[str, str]]:
+def suggest_remedies(generator: TrialGenerator, found: SearchResult) -> dict[str, tuple[str, str]]:
     """Map each invariant that was never evaluated to its claim and a hint on how to get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if generator.profile == "none" else ""
 
-    def remedy(invariant: Invariant) -> str:
-        if excuses := found.excuses_of(invariant.id):
+    def suggest_remedy(invariant: Invariant) -> str:
+        if excuses := found.list_excuses(invariant.id):
             return f"change the faults or settings so that some case does not fall under {' or '.join(excuses)}"
-        return invariant.advice() + faults
+        return invariant.suggest_remedy() + faults
 
     return {
-        invariant.id: (invariant.claim, remedy(invariant))
-        for invariant in _invariants(generator)
+        invariant.id: (invariant.claim, suggest_remedy(invariant))
+        for invariant in _list_invariants(generator)
         if invariant.id in found.unevaluated
     }
 
@@ -233,7 +235,7 @@ def reject_idle_invariants(generator: TrialGenerator) -> None:
     """Raises ScenarioError when the check names invariants that do not apply to the scenario."""
     written = generator.loaded.scenario.check
     assert written is not None
-    applicable = [invariant.id for invariant in _invariants(generator)]
+    applicable = [invariant.id for invariant in _list_invariants(generator)]
     known = list_invariants(generator.loaded.scenario.subsystems)
     idle = [
         invariant
@@ -246,11 +248,11 @@ def reject_idle_invariants(generator: TrialGenerator) -> None:
         raise ScenarioError(f"{generator.loaded.path}: {text}")
 
 
-def _invariants(generator: TrialGenerator) -> list[Invariant]:
+def _list_invariants(generator: TrialGenerator) -> list[Invariant]:
     """The invariants that apply to the scenario with all its loads; a single trial may have fewer."""
-    whole = generator.scenario(generator.trial(0, triggers=False)).scenario
+    whole = generator.build_scenario(generator.draw_trial(0, triggers=False)).scenario
     whole = whole.model_copy(update={"load": generator.loaded.scenario.load})
-    checker = checker_of(whole, FactBus(lambda: 0))
+    checker = create_checker(whole, FactBus(lambda: 0))
     assert checker is not None
     return checker.invariants
 
@@ -261,14 +263,14 @@ def check_without_faults(generator: TrialGenerator) -> Finding:
     A failed assertion of the user is returned instead: it is a finding, and no mistake in the scenario.
     """
     faultless, exposure = TrialGenerator(generator.loaded, "none"), Exposure()
-    finding = evaluate_trial(faultless, faultless.trial(generator.loaded.scenario.seed), exposure.subscribe)
+    finding = evaluate_trial(faultless, faultless.draw_trial(generator.loaded.scenario.seed), exposure.subscribe)
     if finding.failed and finding.invariant != ASSERTION:
         raise ScenarioError(
             f"{generator.loaded.path}: this scenario fails without any fault: {finding.label} at "
             f"{finding.time_ns / 1e9:.3f} s: {finding.text}. Correct that first; random faults were not tried"
         )
     if generator.profile != "none":
-        generator.warnings = tuple(exposure.warnings(generator.loaded.scenario, generator.check))
+        generator.warnings = tuple(exposure.list_warnings(generator.loaded.scenario, generator.check))
         if not can_draw_faults(generator.profile, generator.targets):
             generator.warnings += (
                 f"the profile {generator.profile} injects NO fault, because nothing that it aims at runs in this "

@@ -88,7 +88,7 @@ class Shrinker:
         if self.best.trial.ties:
             self._try(replace(self.best.trial, ties=False))
         self._cut_short(slack=1.25)
-        self._script()
+        self._script_operations()
         while self._left > 0:
             self._remove_parts()
             if not self._under_other_seeds():
@@ -101,15 +101,15 @@ class Shrinker:
     def _remove_parts(self) -> None:
         """Remove faults, loads, operations and settings from the trial until none can be removed."""
         before = None
-        while before != self._size() and self._left > 0:
-            before = self._size()
-            self._faults()
-            self._loads()
-            self._operations()
-            self._deviations()
-            self._knobs()
+        while before != self._measure_size() and self._left > 0:
+            before = self._measure_size()
+            self._shrink_faults()
+            self._shrink_loads()
+            self._shrink_operations()
+            self._pin_message_faults()
+            self._shrink_knobs()
 
-    def _size(self) -> tuple[int, int, int, int]:
+    def _measure_size(self) -> tuple[int, int, int, int]:
         best = self.best
         return best.faults, best.operations, len(best.trial.loads), len(best.trial.knobs)
 
@@ -131,35 +131,35 @@ class Shrinker:
 
     # Parts that can be left out
 
-    def _script(self) -> None:
+    def _script_operations(self) -> None:
         """Replace randomly generated client operations with a fixed script, so they can be removed one by one."""
         trial = self.best.trial
         if not any(load.get("kind") in _HISTORIES and not load.get("script") for load in trial.loads):
             return
         steps: dict[str, list[dict[str, Any]]] = {}
         self._evaluating(self._generator, trial, lambda sim: _record_operations(sim, steps))
-        names = _names(trial.loads)
+        names = _list_load_names(trial.loads)
         loads = tuple(
             {**load, "script": steps.get(name, [])} if load.get("kind") in _HISTORIES else load
             for load, name in zip(trial.loads, names, strict=True)
         )
         self._try(replace(trial, loads=loads))
 
-    def _faults(self) -> None:
+    def _shrink_faults(self) -> None:
         minimise(list(self.best.trial.faults), lambda left: self._try(replace(self.best.trial, faults=tuple(left))))
 
-    def _loads(self) -> None:
+    def _shrink_loads(self) -> None:
         minimise(list(self.best.trial.loads), lambda left: self._try(replace(self.best.trial, loads=tuple(left))))
 
-    def _operations(self) -> None:
+    def _shrink_operations(self) -> None:
         for place, load in enumerate(self.best.trial.loads):
             if not load.get("script"):
                 continue
             for client in dict.fromkeys(step["client"] for step in load["script"]):
-                self._try_script(place, [step for step in self._steps(place) if step["client"] != client])
-            minimise(self._steps(place), lambda left, place=place: self._try_script(place, left))  # type: ignore[misc]
+                self._try_script(place, [step for step in self._list_script_steps(place) if step["client"] != client])
+            minimise(self._list_script_steps(place), lambda left, place=place: self._try_script(place, left))  # type: ignore[misc]
 
-    def _steps(self, place: int) -> list[dict[str, Any]]:
+    def _list_script_steps(self, place: int) -> list[dict[str, Any]]:
         return list(self.best.trial.loads[place]["script"])
 
     def _try_script(self, place: int, steps: Sequence[Mapping[str, Any]]) -> bool:
@@ -167,7 +167,7 @@ class Shrinker:
         loads[place] = {**loads[place], "script": list(steps)}
         return self._try(replace(self.best.trial, loads=tuple(loads)))
 
-    def _deviations(self) -> None:
+    def _pin_message_faults(self) -> None:
         """Replace random message faults with faults on the specific messages they hit, if only a few matter."""
         rates = [fault for fault in self.best.trial.faults if _hits_random_messages(fault)]
         if not rates or rates == self._tried_rates:
@@ -182,7 +182,7 @@ class Shrinker:
         others = tuple(fault for fault in before.trial.faults if not _hits_random_messages(fault))
         if not self._try(replace(before.trial, faults=(*others, *affected))):
             return
-        self._faults()
+        self._shrink_faults()
         if self.best.faults > max(before.faults, _FEW):
             before.runs = self.best.runs
             self.best = before
@@ -200,7 +200,7 @@ class Shrinker:
                     return True
         return False
 
-    def _knobs(self) -> None:
+    def _shrink_knobs(self) -> None:
         minimise(list(self.best.trial.knobs), lambda left: self._try(replace(self.best.trial, knobs=tuple(left))))
 
     def _cut_short(self, slack: float) -> None:
@@ -227,7 +227,7 @@ def _hits_random_messages(fault: Mapping[str, Any]) -> bool:
     return fault_class is not None and issubclass(fault_class, MessageFault)
 
 
-def _names(loads: Sequence[Mapping[str, Any]]) -> list[str]:
+def _list_load_names(loads: Sequence[Mapping[str, Any]]) -> list[str]:
     return [str(load.get("name", load.get("kind"))) for load in loads]
 
 

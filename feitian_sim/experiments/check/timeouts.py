@@ -14,9 +14,9 @@ from feitian_sim.kernel import Distribution, ScenarioError
 from feitian_sim.kernel.settings.marks import Recovery, WaitsWith
 from feitian_sim.kernel.settings.types import parse_default
 from feitian_sim.runtime.lint import format_key_path
-from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.runtime.option_lint import walk_models
 from feitian_sim.scenario import Loaded, Scenario
-from feitian_sim.scenario.invariants import ids_and_names, safety_invariants
+from feitian_sim.scenario.invariants import list_ids_and_names, list_safety_invariants
 from feitian_sim.scenario.load import with_settings
 from feitian_sim.scenario.platform.wiring import list_checked_parts
 
@@ -44,15 +44,15 @@ def fit_check(loaded: Loaded, check: CheckConfig) -> tuple[CheckConfig, str]:
     if not slow:
         return check, ""
     needed_ns = TIMEOUTS_PER_RECOVERY * max(slow.values())
-    reason = f"check.converge {_seconds(check.converge)} is too short for {_format_longest(slow)}"
+    reason = f"check.converge {_format_seconds(check.converge)} is too short for {_format_longest(slow)}"
     if check.extend_converge and check.faults_until + needed_ns < scenario.duration:
-        return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
+        return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_format_seconds(needed_ns)} here"
     if not check.extend_converge or check.invariants is not None:
         return check, f"{reason}: an invariant of recovery may fail for that reason alone"
-    safety = ids_and_names(safety_invariants(scenario.subsystems))
+    safety = list_ids_and_names(list_safety_invariants(scenario.subsystems))
     return check.model_copy(update={"invariants": safety}), (
         f"recovery is NOT checked, only safety: {reason}. Shorten these as the example check/everything does, or make "
-        f"duration longer than {_seconds(check.faults_until + needed_ns)}"
+        f"duration longer than {_format_seconds(check.faults_until + needed_ns)}"
     )
 
 
@@ -76,9 +76,9 @@ def find_failover_ns(loaded: Loaded, check: CheckConfig) -> int:
 def find_waits(scenario: Scenario) -> dict[str, int]:
     """Return the times that a recovery may wait for, in nanoseconds, by dotted key; of a distribution its median."""
     parts = list_checked_parts(scenario)
-    sections = {**scenario.configured(), "kuafu": scenario.kuafu, "cluster": scenario.cluster, "load": scenario.load}
+    sections = {**scenario.collect_configs(), "kuafu": scenario.kuafu, "cluster": scenario.cluster, "load": scenario.load}
     waits_ns = {}
-    for path, section in models_in(sections):
+    for path, section in walk_models(sections):
         # Most times of a load are its schedule, so they count only with a marker.
         needs_mark = path[0] == "load" or isinstance(section, Distribution)
         for name, field in type(section).model_fields.items():
@@ -107,7 +107,7 @@ def checks_recovery(scenario: Scenario, check: CheckConfig) -> bool:
     """Return whether ``check`` evaluates any invariant other than those of safety."""
     if check.invariants is None:
         return True
-    safety = ids_and_names(safety_invariants(scenario.subsystems))
+    safety = list_ids_and_names(list_safety_invariants(scenario.subsystems))
     return any(name not in safety for name in check.invariants)
 
 
@@ -135,9 +135,9 @@ def _find_longest_waits(loaded: Loaded, check: CheckConfig) -> dict[str, int]:
 
 def _format_longest(times_ns: dict[str, int]) -> str:
     keys = sorted(times_ns, key=lambda key: -times_ns[key])
-    named = ", ".join(f"{key} {_seconds(times_ns[key])}" for key in keys[:_MAX_NAMED])
+    named = ", ".join(f"{key} {_format_seconds(times_ns[key])}" for key in keys[:_MAX_NAMED])
     return named if len(keys) <= _MAX_NAMED else f"{named} and {len(keys) - _MAX_NAMED} more"
 
 
-def _seconds(time_ns: int) -> str:
+def _format_seconds(time_ns: int) -> str:
     return f"{time_ns / 1e9:g}s"

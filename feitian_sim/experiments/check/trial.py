@@ -17,15 +17,22 @@ from pydantic import TypeAdapter, ValidationError
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.aim import aim, focus
-from feitian_sim.experiments.check.census import census
+from feitian_sim.experiments.check.census import take_census
 from feitian_sim.experiments.check.knobs import Knobs, Setting
 from feitian_sim.experiments.check.timeouts import find_failover_ns, fit_check
-from feitian_sim.faults.cluster_names import Places, places
+from feitian_sim.faults.cluster_names import Places, build_places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.custom import FaultReference
 from feitian_sim.faults.kinds.random_delays import draw_delays
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets
-from feitian_sim.faults.swarm.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
+from feitian_sim.faults.swarm.swarm import (
+    PROFILES,
+    draw_core,
+    draw_faults,
+    draw_losses,
+    list_budget_fault_kinds,
+    list_fault_kinds,
+)
 from feitian_sim.faults.swarm.trigger_sampler import (
     TRIGGERED_KINDS,
     TRIGGERED_PROFILES,
@@ -38,22 +45,22 @@ from feitian_sim.faults.swarm.trigger_sampler import (
     draw_step_failures,
     draw_triggers,
 )
-from feitian_sim.faults.targets import target_problems
+from feitian_sim.faults.targets import list_target_problems
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.hardware.location import select_client_machines
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.random_streams import Stream, stream_key
+from feitian_sim.kernel.random_streams import Stream, derive_stream_key
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import every_server, sort_by_dependencies
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.check_section import limit_disk_losses
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.load import settings_written
+from feitian_sim.scenario.load import merge_settings
 from feitian_sim.scenario.platform.wiring import build
-from feitian_sim.scenario.plugins.quorums import custom_logs
+from feitian_sim.scenario.plugins.quorums import build_custom_logs
 from feitian_sim.scenario.plugins.servers import list_plugin_roles, may_start_servers
 from feitian_sim.scenario.renamed import rename_or_suggestion
-from feitian_sim.scenario.roles import PROXY_ROLE, find_fault_places, log_sizes, roles
+from feitian_sim.scenario.roles import PROXY_ROLE, assign_roles, find_fault_places, log_sizes
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
@@ -108,9 +115,9 @@ class TrialGenerator:
         #: The note says how the check was fitted to the scenario's timeouts.
         self.check, self.note = fit_check(loaded, check)
         self._failover_ns = find_failover_ns(loaded, self.check)
-        self._custom_logs = custom_logs(loaded.scenario, loaded.policies)
+        self._custom_logs = build_custom_logs(loaded.scenario, loaded.policies)
         tolerated = [log.tolerated for log in self._custom_logs.values()]
-        budget = check.budget.within(tolerated, log_sizes(loaded.scenario).values())
+        budget = check.budget.limit_to_tolerated(tolerated, log_sizes(loaded.scenario).values())
         self.check = self.check.model_copy(update={"budget": budget})
         #: What the faults do not test; known after the run without faults.
         self.warnings: tuple[str, ...] = ()
@@ -124,10 +131,10 @@ class TrialGenerator:
         if self.profile not in PROFILES:
             raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
         self._plugin_roles = _find_plugin_roles(loaded)
-        hosted = {**roles(loaded.scenario), **self._plugin_roles}
+        hosted = {**assign_roles(loaded.scenario), **self._plugin_roles}
         groups = tuple(role for role in _list_elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
-        where = places(loaded.scenario.cluster, hosted)
+        where = build_places(loaded.scenario.cluster, hosted)
         hosted[PROXY_ROLE] = tuple(machine for machine in hosted.get(PROXY_ROLE, ()) if machine in where.servers)
         if not hosted[PROXY_ROLE]:
             del hosted[PROXY_ROLE]
@@ -140,25 +147,25 @@ class TrialGenerator:
             clients=self._clients,
             client_hosts=frozenset(_list_placed_clients(loaded.scenario)).intersection(where.servers),
             crowds=crowds,
-            drift_ppm=_drift_ppm(loaded.scenario),
-            timeout_ms=_timeout_ms(loaded.scenario),
+            drift_ppm=_compute_safe_drift_ppm(loaded.scenario),
+            timeout_ms=_compute_election_timeout_ms(loaded.scenario),
             switches=where.switches,
             memory_bytes=max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.list_servers()),
             has_known_racks=not where.unknown_racks,
-            racks_needed=_racks_needed(loaded.scenario),
+            racks_needed=_count_needed_racks(loaded.scenario),
             needs_wall_clocks=loaded.scenario.has_renewals,
-            zones=_zones(loaded.scenario, where),
+            zones=_group_machines_by_zone(loaded.scenario, where),
             survives_a_zone=_survives_a_zone(loaded.scenario, check.budget),
             plugin_roles=tuple(self._plugin_roles),
         )
         self.targets = replace(self.targets, aim=aim(loaded.scenario, self.targets))
         #: Members that may be down in every replicated log.
-        self._down = min(map(budget.down_of, log_sizes(loaded.scenario).values()), default=0)
+        self._down = min(map(budget.compute_max_down, log_sizes(loaded.scenario).values()), default=0)
         self.knobs = Knobs(loaded, focus(loaded.scenario), round(self.targets.timeout_ms * 1_000_000))
         loads: Any = type(loaded.scenario).model_fields["load"].annotation
         self._load_type: TypeAdapter[Any] = TypeAdapter(loads)
         #: All loads, as written in the scenario.
-        self.loads = tuple(_plain(line) for line in loaded.data.get("load", ()))
+        self.loads = tuple(_convert_to_plain(line) for line in loaded.data.get("load", ()))
         self._read = {id(line): load for line, load in zip(self.loads, loaded.scenario.load, strict=True)}
 
     # Drawing
@@ -168,10 +175,10 @@ class TrialGenerator:
         """The sorted fault kinds that the fault profile and fault budget can generate on this cluster."""
         if self.profile == "none":
             return ()
-        kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
+        kinds = list_fault_kinds(self.profile, self.targets, self.check.faults_until)
         kinds |= {"random-delay", "rpc-failure"} if self.profile == "swarm" else set()
-        for budget in map(self._budget, self._trades):
-            kinds |= kinds_of_budget(self.targets, budget.down_of, budget.disks_lost)
+        for budget in map(self._build_budget, self._trades):
+            kinds |= list_budget_fault_kinds(self.targets, budget.compute_max_down, budget.disks_lost)
         if self.profile in TRIGGERED_PROFILES:
             kinds.update(TRIGGERED_KINDS, WINDOW_KINDS if self.targets.groups else ())
         return tuple(sorted(kinds))
@@ -180,7 +187,7 @@ class TrialGenerator:
     def trigger_kinds(self) -> TriggerKinds:
         """What triggered faults are drawn from. The first use runs the first phase twice (:mod:`.census`)."""
         fault_free = Trial(0, (), self.loads, after=f"{self.check.faults_until // 1000}us", invariants=(), elide=True)
-        found = census(lambda faults: self.scenario(replace(fault_free, faults=tuple(faults))), self.targets)
+        found = take_census(lambda faults: self.build_scenario(replace(fault_free, faults=tuple(faults))), self.targets)
         at_servers, calls = (seen for seen in found if seen.processes), (seen for seen in found if seen.key == "reply")
         return TriggerKinds(tuple(at_servers), self.targets, self.check.faults_until, tuple(calls))
 
@@ -194,7 +201,7 @@ class TrialGenerator:
         )
         return range(1 if share == 1 else 0, self._down + 1 if share else 1)
 
-    def _budget(self, lost_instead: int) -> BudgetConfig:
+    def _build_budget(self, lost_instead: int) -> BudgetConfig:
         """Return the fault budget with ``lost_instead`` servers losing their disks instead of being down."""
         budget = self.check.budget
         nuwa = self.loaded.scenario.nuwa
@@ -204,7 +211,7 @@ class TrialGenerator:
         traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
         return budget.model_copy(update=traded) if lost_instead else budget
 
-    def trial(self, seed: int, *, triggers: bool = True, settings: tuple[Setting, ...] | None = None) -> Trial:
+    def draw_trial(self, seed: int, *, triggers: bool = True, settings: tuple[Setting, ...] | None = None) -> Trial:
         """Generate the random faults and settings for this seed.
 
         A fault that would be invalid in a scenario file is dropped, such as a three-way partition of two servers or a
@@ -213,67 +220,69 @@ class TrialGenerator:
         ``settings`` replace the drawn ones.
         """
 
-        def stream(purpose: str) -> Stream:
-            return Stream(stream_key(seed, 0, _STREAM, PROFILES[self.profile].stream or self.profile, purpose))
+        def create_stream(purpose: str) -> Stream:
+            return Stream(derive_stream_key(seed, 0, _STREAM, PROFILES[self.profile].stream or self.profile, purpose))
 
         until_ns, lost_instead = self.check.faults_until, 0
-        if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.disk_loss_probability:
+        if self._trades[-1] and (trade := create_stream("budget")).uniform() < self.check.budget.disk_loss_probability:
             lost_instead = 1 + trade.integer(self._down)
-        budget = self._budget(lost_instead)
-        chains = stream("chains")
+        budget = self._build_budget(lost_instead)
+        chains = create_stream("chains")
         style = chains.uniform() if triggers and self.profile == "swarm" and self.targets.aim.targets else 1.0
         is_aimed = style < _CHAINED + _STEPWISE
-        faults = [] if is_aimed else draw_faults(self.profile, self.targets, stream, until_ns)
+        faults = [] if is_aimed else draw_faults(self.profile, self.targets, create_stream, until_ns)
         if self.profile == "swarm":
-            faults += draw_delays(FaultSampler(stream("delays"), self.targets, until_ns))
+            faults += draw_delays(FaultSampler(create_stream("delays"), self.targets, until_ns))
         if self.profile != "none":
-            faults += self._draw_quorum_splits(stream("quorums"))
+            faults += self._draw_quorum_splits(create_stream("quorums"))
         if self.check.keep_faults:
-            faults += map(_plain, self.loaded.data.get("faults", ()))
+            faults += map(_convert_to_plain, self.loaded.data.get("faults", ()))
         if is_aimed:
             triggered = (draw_chains if style < _CHAINED else draw_step_failures)(chains, self.trigger_kinds)
         elif triggers and self.profile in TRIGGERED_PROFILES:
-            triggered = draw_triggers(stream("triggers"), self.trigger_kinds)
+            triggered = draw_triggers(create_stream("triggers"), self.trigger_kinds)
             if self.profile == "swarm":
-                triggered += draw_failing_calls(stream("calls"), self.trigger_kinds)
+                triggered += draw_failing_calls(create_stream("calls"), self.trigger_kinds)
         else:
             triggered = []
         if triggers and self.profile in TRIGGERED_PROFILES:
-            triggered += draw_leadership_stalls(stream("leadership"), self.trigger_kinds)
-            triggered += draw_reconnections(stream("reconnections"), self.trigger_kinds)
+            triggered += draw_leadership_stalls(create_stream("leadership"), self.trigger_kinds)
+            triggered += draw_reconnections(create_stream("reconnections"), self.trigger_kinds)
         if settings is None:
-            settings = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
+            settings = self.knobs.draw(
+                create_stream("knobs"), create_stream("declared knobs") if self.profile != "none" else None
+            )
         knobs, scenario = self.knobs.apply_valid(settings)
         # What may be lost or stay faulty depends on the drawn redundancy.
         lost = limit_disk_losses(scenario, budget.disks_lost) if self.profile != "none" else 0
         if lost and self.targets.has_disks:
-            faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
+            faults += draw_losses(self.targets, create_stream("losses"), until_ns, lost)
         survives_a_zone = _survives_a_zone(scenario, self.check.budget)
         outside, core = draw_core(
-            replace(self.targets, racks_needed=_racks_needed(scenario), survives_a_zone=survives_a_zone),
-            stream("core"),
+            replace(self.targets, racks_needed=_count_needed_racks(scenario), survives_a_zone=survives_a_zone),
+            create_stream("core"),
             until_ns,
-            budget.down_of,
+            budget.compute_max_down,
             self._clients,
             self.check.converge,
-            max_outside=_max_outside(scenario),
+            max_outside=_compute_max_outside(scenario),
             failover_ns=self._failover_ns,
         )
         if self.profile == "none":
             outside, core = [], (*self.targets.servers, *self._clients)
         loads = self.loads
         if any(key.startswith("load[") for key, _ in knobs):
-            loads = tuple(map(_plain, settings_written(self.loaded, knobs)["load"]))
+            loads = tuple(map(_convert_to_plain, merge_settings(self.loaded, knobs)["load"]))
         where = find_fault_places(scenario, self._plugin_roles)
         if self.check.load_probability:
             names = load_names(self.loaded.scenario.load)
-            dice = {name: stream(f"load {name}") for name in self.check.load_probability}
+            dice = {name: create_stream(f"load {name}") for name in self.check.load_probability}
             loads = tuple(
                 line
                 for name, line in zip(names, loads, strict=True)
                 if name not in dice or dice[name].uniform() < self.check.load_probability[name]
             )
-        elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.targets.timeout_ms) * 1_000_000
+        elision, margin_ns = create_stream("elide").uniform(), round(_MARGIN * self.targets.timeout_ms) * 1_000_000
         return Trial(
             seed,
             tuple(line for line in faults + outside + triggered if _is_valid(line, where)),
@@ -295,7 +304,7 @@ class TrialGenerator:
         """
         for role, log in self._custom_logs.items():
             machines, half_us = self.targets.roles[role], self.check.faults_until // 2000
-            quorums = log.quorums.phases(tuple(range(len(machines))))[1].list_minimal()
+            quorums = log.quorums.get_phases(tuple(range(len(machines))))[1].list_minimal()
             if quorums and stream.uniform() < _QUORUM_SPLIT:
                 # Member 0 is the first leader, so the quorums with it are preferred.
                 quorum = stream.choice(quorums + [quorum for quorum in quorums if 0 in quorum] * 3)
@@ -305,10 +314,10 @@ class TrialGenerator:
 
     # Making
 
-    def scenario(self, trial: Trial) -> Loaded:
+    def build_scenario(self, trial: Trial) -> Loaded:
         """The scenario of a trial, ready to run."""
         scenario = self.knobs.apply_valid(trial.knobs)[1]
-        check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
+        check = self.check.model_copy(update={"ties": trial.ties, "budget": self._build_budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
             liveness = LivenessConfig.model_construct(
@@ -329,12 +338,12 @@ class TrialGenerator:
             "check": check,
         }
         if trial.duration is not None:
-            update["duration"] = _duration_ns(trial.duration)
+            update["duration"] = _parse_duration_ns(trial.duration)
         return replace(self.loaded, scenario=scenario.model_copy(update=update))
 
-    def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
+    def dump_scenario(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
         """Return the contents of a scenario file that reproduces the trial."""
-        data = _plain(settings_written(self.loaded, self.knobs.apply_valid(trial.knobs)[0]))
+        data = _convert_to_plain(merge_settings(self.loaded, self.knobs.apply_valid(trial.knobs)[0]))
         for key in ("sweep", "variants", "conditions", "expect", "runs", "question", "description"):
             data.pop(key, None)
         check = data.get("check") or {}
@@ -346,7 +355,7 @@ class TrialGenerator:
         if self.note:
             check["converge"] = f"{self.check.converge // 1000}us"
         if trial.lost_instead:
-            check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"disk_loss_probability"})
+            check["budget"] = self._build_budget(trial.lost_instead).model_dump(exclude={"disk_loss_probability"})
         if trial.after is not None:
             check["liveness"] = {"after": trial.after, "core": list(trial.core), "elide": trial.elide}
             if trial.margin_ns is not None:
@@ -357,8 +366,8 @@ class TrialGenerator:
             check["limits"] = dict(trial.limits)
         head = {"name": name, "question": question, "seed": trial.seed}
         body = {key: value for key, value in data.items() if key not in head}
-        body["load"] = [_plain(line) for line in trial.loads]
-        body["faults"] = [_plain(line) for line in trial.faults]
+        body["load"] = [_convert_to_plain(line) for line in trial.loads]
+        body["faults"] = [_convert_to_plain(line) for line in trial.faults]
         body["check"] = check
         if trial.duration is not None:
             body["duration"] = trial.duration
@@ -366,7 +375,7 @@ class TrialGenerator:
             body.pop("sample_every", None)
             if trial.ties and every_ns is not None:
                 # Each stop for a sample is an event, and so it changes the drawn order of later events.
-                body["sample_every"] = format_duration(min(every_ns, _duration_ns(trial.duration)))
+                body["sample_every"] = format_duration(min(every_ns, _parse_duration_ns(trial.duration)))
         return head | body
 
 
@@ -401,20 +410,20 @@ def _is_valid(line: Mapping[str, Any], where: Places) -> bool:
     except ValidationError:
         return False
     # A custom fault comes from the scenario file, where its target was checked.
-    return isinstance(fault, FaultReference) or not target_problems(fault, where)
+    return isinstance(fault, FaultReference) or not list_target_problems(fault, where)
 
 
-def _duration_ns(duration: str) -> int:
+def _parse_duration_ns(duration: str) -> int:
     return int(duration.removesuffix("ms")) * 1_000_000
 
 
-def _drift_ppm(scenario: Scenario) -> int:
+def _compute_safe_drift_ppm(scenario: Scenario) -> int:
     """Return the largest clock drift that cannot break a replicated log's lease, in parts per million."""
     parts = (scenario.nuwa, scenario.pangu)
     return min((part.log.drift_ppm for part in parts if part is not None), default=0)
 
 
-def _max_outside(scenario: Scenario) -> int | None:
+def _compute_max_outside(scenario: Scenario) -> int | None:
     """Return how many servers may stay faulty, for data with less redundancy than the default fault budget assumes.
 
     For all other data, return None (no extra limit).
@@ -423,7 +432,7 @@ def _max_outside(scenario: Scenario) -> int | None:
     return tolerated if tolerated is not None and tolerated < BudgetConfig().replicas - 1 else None
 
 
-def _zones(scenario: Scenario, where: Places) -> dict[str, tuple[str, ...]]:
+def _group_machines_by_zone(scenario: Scenario, where: Places) -> dict[str, tuple[str, ...]]:
     """Return the machines of each zone; nothing unless there are several zones."""
     names = scenario.cluster.zone_names
     if len(names) < 2:
@@ -440,12 +449,12 @@ def _survives_a_zone(scenario: Scenario, budget: BudgetConfig) -> bool:
     return in_zone is not None and in_zone + budget.disks_lost <= pangu.tolerated_losses
 
 
-def _racks_needed(scenario: Scenario) -> int:
+def _count_needed_racks(scenario: Scenario) -> int:
     """Return how many racks must be healthy: one per chunk replica, capped at the cluster's rack count."""
     if scenario.pangu is None:
         return 0
     return min(
-        scenario.pangu.replicas, len({server.partition("/")[0] for server in places(scenario.cluster, {}).servers})
+        scenario.pangu.replicas, len({server.partition("/")[0] for server in build_places(scenario.cluster, {}).servers})
     )
 
 
@@ -456,7 +465,7 @@ def _list_placed_clients(scenario: Scenario) -> Iterator[str]:
             yield from select_client_machines(load.clients_on, scenario.cluster, absent=())
 
 
-def _timeout_ms(scenario: Scenario) -> float:
+def _compute_election_timeout_ms(scenario: Scenario) -> float:
     """The longest election timeout of the replicated logs, in milliseconds."""
     parts = (scenario.nuwa, scenario.pangu)
     return max(
@@ -465,10 +474,10 @@ def _timeout_ms(scenario: Scenario) -> float:
     )
 
 
-def _plain(value: Any) -> Any:
+def _convert_to_plain(value: Any) -> Any:
     """Convert parsed YAML data to plain dicts, lists and scalars."""
     if isinstance(value, Mapping):
-        return {str(key): _plain(item) for key, item in value.items()}
+        return {str(key): _convert_to_plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_plain(item) for item in value]
+        return [_convert_to_plain(item) for item in value]
     return value

@@ -21,7 +21,7 @@ from feitian_sim.experiments.answer.choice import (
 )
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare.comparison import Comparison
-from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
 from feitian_sim.kernel.measures.phrases import join_words
 
 
@@ -55,7 +55,7 @@ def choose_variant(comparison: Comparison) -> Choice:
     variant_by_name = {comparison.get_name(labels[0]): variant for variant, labels in labels_by_variant.items()}
     labels_by_name = {name: labels_by_variant[variant] for name, variant in variant_by_name.items()}
     has_expectations = any(comparison.verdicts.values())
-    goal = comparison.goal(comparison.objective) if comparison.objective else None
+    goal = comparison.build_goal(comparison.objective) if comparison.objective else None
     candidates, worst_labels = _build_candidates(comparison, goal, labels_by_name, has_expectations=has_expectations)
     if not comparison.is_choice:
         return Choice(sentences=("Only the conditions differ, so there is nothing to choose.",) if goal else ())
@@ -132,7 +132,7 @@ def _is_lower_bound(comparison: Comparison, goal: Goal, label: str) -> bool:
     if goal.category != "total":
         return isinstance(comparison.mean(goal, label), AtLeast)
     return any(
-        upper_bound(value) > value and comparison.goal(metric).category == "total"
+        get_upper_bound(value) > value and comparison.build_goal(metric).category == "total"
         for values in comparison.runs[label].values()
         for metric, value in values.items()
     )

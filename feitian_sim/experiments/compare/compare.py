@@ -14,11 +14,11 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
-from feitian_sim.experiments.answer.goals import check_workload, goal_of, value_names
-from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.answer.goals import build_goal, check_workload, expand_metric_names
+from feitian_sim.experiments.compare.comparison import Comparison, Reference, build_comparison
 from feitian_sim.experiments.compare.document import build_document, write_csv
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
-from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
+from feitian_sim.experiments.compare.paired import compute_relative_half_width, estimate_runs_needed
 from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
@@ -41,8 +41,8 @@ from feitian_sim.experiments.sweep.sweep import (
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_warning
 from feitian_sim.scenario import design_rows
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.validation_config import reference_of
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.validation_config import read_reference_value
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,12 +93,12 @@ class Compare(Sweep):
                 check_workload(option, name, scenarios)
         return study
 
-    def folder_name(self, study: Study) -> str:
+    def build_folder_name(self, study: Study) -> str:
         """Leave out the objective and the metrics, so that naming them afterwards reuses the runs."""
         named = self.model_copy(update={"objective": None, "metrics": ()})
-        return Sweep.folder_name(named, study)
+        return Sweep.build_folder_name(named, study)
 
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
         while True:
             outcomes = yield from run_points(study, context)
@@ -106,8 +106,8 @@ class Compare(Sweep):
             stored = list_stored_runs(study, outcomes, context.folder)
             measurements = measure_runs(stored)
             comparison = add_measurements(comparison, stored, measurements)
-            samples = self._samples(comparison)
-            needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
+            samples = self._list_precision_samples(comparison)
+            needed = max((estimate_runs_needed(sample, self.precision or 0) for sample in samples), default=0)
             # An estimate from a few runs is itself uncertain: at most three times as many at once.
             runs = min(needed, 3 * study.run_count, self.max_runs)
             if runs <= study.run_count:
@@ -115,7 +115,7 @@ class Compare(Sweep):
             study = study.with_runs(runs)
         comparison = replace(comparison, selected=self.metrics)
         result = write_results(study, outcomes, measurements, context.folder)
-        document = build_document(comparison, summaries.definitions_of(tuple(library())))
+        document = build_document(comparison, summaries.index_definitions(tuple(build_metric_table())))
         if outcomes.records:
             write_overview(document, context.folder)
             summaries.write_json(context.folder / self.document_file, document)
@@ -126,7 +126,7 @@ class Compare(Sweep):
             *warn_of_shared_rule(study),
         )
         if self.precision and needed > study.run_count:
-            reached = max(relative_half_width(sample) for sample in samples)
+            reached = max(compute_relative_half_width(sample) for sample in samples)
             message = (
                 f"the precision of {100 * self.precision:g} % was not reached in {study.run_count} runs, only "
                 f"{100 * reached:.2g} %: raise --max-runs"
@@ -136,9 +136,9 @@ class Compare(Sweep):
         details: Any = Compared(outcomes, comparison)
         return replace(result, document=document, details=details, diagnostics=diagnostics)
 
-    def _samples(self, comparison: Comparison) -> list[list[float]]:
+    def _list_precision_samples(self, comparison: Comparison) -> list[list[float]]:
         """Return each variant's values of the metric that has a target precision."""
-        if self.precision is None or (metric := self.of or _first_that_varies(comparison)) is None:
+        if self.precision is None or (metric := self.of or _find_varying_metric(comparison)) is None:
             return []
         samples = [[run[metric] for run in runs.values() if metric in run] for runs in comparison.runs.values()]
         if all(len(sample) < 2 for sample in samples):
@@ -155,7 +155,7 @@ def check_metrics(names: Sequence[str]) -> None:
             if name.startswith(design_rows.PREFIX):
                 row = design_rows.find_row(name)
                 raise ValueError(f"{row.name} is a row of the table of designs: use `feitian assess`")
-            library().split(name)
+            build_metric_table().split(name)
     except ValueError as error:
         raise ScenarioError(str(error)) from None
 
@@ -165,15 +165,15 @@ def resolve_objective(name: str | None) -> str | None:
     if name is None:
         return None
     check_metrics([name])
-    value = value_names([name], library())[0]
-    if goal_of(value, library()).better is None:
+    value = expand_metric_names([name], build_metric_table())[0]
+    if build_goal(value, build_metric_table()).better is None:
         raise ScenarioError(
             f"{name} cannot be the objective, since neither lower nor higher is better: name a time, a rate or a cost"
         )
     return value
 
 
-def _baseline_of(labels: Sequence[str], label: str | None) -> str:
+def _choose_baseline(labels: Sequence[str], label: str | None) -> str:
     if label is not None and label not in labels:
         raise ScenarioError(f"there is no variant {label!r}: the baseline must be one of {'; '.join(labels)}")
     return labels[0] if label is None else label
@@ -186,7 +186,7 @@ def _find_baseline(study: Study, name: str | None) -> str:
         if point.label == name:
             return point.label
         labels.setdefault(point.variant or point.label, point.label)
-    return labels[_baseline_of(list(labels), name)]
+    return labels[_choose_baseline(list(labels), name)]
 
 
 def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparison:
@@ -194,7 +194,9 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
     scenarios = {point.label: variant.scenario for point, variant in study.variants.items()}
     labels, expectations = [point.label for point in study.points], study.base.expectations
     comparison = replace(
-        comparison_of(labelled, labels, _find_baseline(study, baseline), summaries.units_of(tuple(library()))),
+        build_comparison(
+            labelled, labels, _find_baseline(study, baseline), summaries.index_units(tuple(build_metric_table()))
+        ),
         references=_read_references(study),
         verdicts={
             point.label: summaries.evaluate_expectations(expectations, runs) for point, runs in outcomes.by_point.items()
@@ -226,13 +228,13 @@ def _read_references(study: Study) -> dict[str, Reference]:
     for published in validation.quantities:
         label = labels.get(frozenset((key, format_value(value)) for key, value in published.given.items()))
         if label is not None and published.metric is not None and published.more_than is None:
-            references.setdefault(published.metric, Reference(published.quantity, {})).values[label] = reference_of(
-                study.base.path, published
+            references.setdefault(published.metric, Reference(published.quantity, {})).values[label] = (
+                read_reference_value(study.base.path, published)
             )
     return references
 
 
-def _first_that_varies(comparison: Comparison) -> str | None:
+def _find_varying_metric(comparison: Comparison) -> str | None:
     """Return the first value that varies between runs. Counts without a better direction come last."""
     for goal in sorted(comparison.goals, key=lambda goal: not goal.better and goal.metric not in comparison.requested):
         for label in comparison.labels:
@@ -250,7 +252,7 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
     Raises EnvironmentFailure for a folder that is no such result, and ScenarioError for an unknown baseline.
     """
     results = [Results(directory) for directory in directories]
-    labels = _labels(results)
+    labels = _choose_labels(results)
     records: list[tuple[str, RunRecord]] = []
     folders = []
     for label, result in zip(labels, results, strict=True):
@@ -263,7 +265,9 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
     if len({result.seed for result in results}) > 1:
         # Runs of different seeds are independent and are not paired.
         records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
-    comparison = comparison_of(records, labels, _baseline_of(labels, baseline), summaries.units_of(tuple(library())))
+    comparison = build_comparison(
+        records, labels, _choose_baseline(labels, baseline), summaries.index_units(tuple(build_metric_table()))
+    )
     variants = {}
     for label, result in zip(labels, results, strict=True):
         # Results whose scenario needs --trust, or no longer loads, are still compared.
@@ -283,7 +287,7 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
     return replace(comparison, verdicts=verdicts)
 
 
-def _labels(results: Sequence[Results]) -> list[str]:
+def _choose_labels(results: Sequence[Results]) -> list[str]:
     names: list[str] = [result.name for result in results]
     if len(dict.fromkeys(names)) == len(names):
         return names

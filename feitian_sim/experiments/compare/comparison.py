@@ -7,12 +7,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from feitian_sim.experiments.answer.goals import Goal, goal_of, value_names
+from feitian_sim.experiments.answer.goals import Goal, build_goal, expand_metric_names
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.assessment.model import RepairOutcome
-from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
+from feitian_sim.experiments.compare.paired import Difference, compute_variant_interval, estimate_difference
 from feitian_sim.experiments.results.manifest import RunRecord, find_always_idle, list_reported
-from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
+from feitian_sim.experiments.results.statistics import Estimate, compute_wilson_interval, mean
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.experiments.sweep.table_rows import TableRow
 from feitian_sim.kernel.measures.metric import Metric
@@ -141,14 +141,14 @@ class Comparison:
     @cached_property
     def requested(self) -> tuple[str, ...]:
         """The names of the metric values of ``objective``, and of ``selected`` or else ``show``."""
-        return value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
+        return expand_metric_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
 
     @cached_property
     def table_rows(self) -> list[TableRow]:
         """The rows of the table: ``rows``, and the other values that are requested or have a reference."""
         rows = {row.name: row for row in self.rows}
         for name in (*self.requested, *self.references):
-            label = capitalize(self.goal(name).label)
+            label = capitalize(self.build_goal(name).label)
             rows.setdefault(name, TableRow(group=REQUESTED_TITLE, name=name, label=label))
             if name in self.metric_labels:
                 rows[name] = replace(rows[name], label=label)
@@ -160,11 +160,11 @@ class Comparison:
         """The measured values that are requested, then those of the expectations, then the others of the table."""
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
         names = dict.fromkeys((*self.requested, *expected, *(row.name for row in self.table_rows)))
-        return tuple(self.goal(name) for name in names if name in self.metrics)
+        return tuple(self.build_goal(name) for name in names if name in self.metrics)
 
-    def goal(self, metric: str) -> Goal:
+    def build_goal(self, metric: str) -> Goal:
         """Return the label, preferred direction and category of a metric value."""
-        goal = self.derived.get(metric) or goal_of(metric, self._table)
+        goal = self.derived.get(metric) or build_goal(metric, self._table)
         return replace(goal, label=self.metric_labels[metric]) if metric in self.metric_labels else goal
 
     def mean(self, goal: Goal, label: str) -> float:
@@ -194,7 +194,7 @@ class Comparison:
             name=metric,
             unit=self.units.get(metric, ""),
             value=mean(values),
-            interval=None if is_one_sample else interval_of(metric, values),
+            interval=None if is_one_sample else compute_variant_interval(metric, values),
             runs=len(values),
             is_idle=metric in self.idle_totals.get(label, ()),
         )
@@ -204,7 +204,7 @@ class Comparison:
         """Whether a variant's runs only repeat the one value of their shared survey."""
         if label not in self.sharing_layout or len({values.get(metric) for values in self.runs[label].values()}) > 1:
             return False
-        return self.goal(metric).is_surveyed
+        return self.build_goal(metric).is_surveyed
 
     def subtract(self, metric: str, label: str, other: str) -> Difference | None:
         """Return the paired difference ``label`` minus ``other``, or None if no pair of runs has the metric."""
@@ -216,7 +216,7 @@ class Comparison:
         if label in self.repeating and other in self.repeating:
             both = both[:1]
         rival_count = max(1, len(self.get_part(label).labels) - 1)
-        found = difference(
+        found = estimate_difference(
             metric, [ours[run][metric] for run in both], [theirs[run][metric] for run in both], rival_count
         )
         if found.method == "equal" and found.value and self._is_of_one_layout(metric, label):
@@ -226,7 +226,7 @@ class Comparison:
     def count_runs_with_loss(self, label: str) -> tuple[int, int, float, float] | None:
         """Return (runs that lost data, all runs, low, high); low and high are the 95 % Wilson interval."""
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
-        return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
+        return (sum(lost), len(lost), *compute_wilson_interval(sum(lost), len(lost))) if lost else None
 
     @cached_property
     def means(self) -> dict[str, dict[str, float]]:
@@ -239,7 +239,7 @@ class Comparison:
         return means
 
 
-def comparison_of(
+def build_comparison(
     records: Sequence[tuple[str, RunRecord]], labels: Sequence[str], baseline: str, units: Mapping[str, str]
 ) -> Comparison:
     """Compare finished runs, each given with the label of its variant."""

@@ -8,13 +8,13 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.answer.goals import expectation_label
+from feitian_sim.experiments.answer.goals import format_expectation_label
 from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE, describe_sampling, describe_shared_layout
 from feitian_sim.experiments.compare.choice import choose_variant, list_statistical_caveats
 from feitian_sim.experiments.compare.comparison import Cell, Comparison, Condition
-from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.confinement import open_atomic_text
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
-from feitian_sim.experiments.results.summary import expectation_row, plain
+from feitian_sim.experiments.results.summary import dump_number, dump_verdict
 from feitian_sim.kernel.measures.metric import AtLeast
 
 #: What kind of bound a difference is, by whether the variant's value and the baseline's are lower bounds.
@@ -33,7 +33,7 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "method": [
             *list_statistical_caveats(comparison),
             *describe_sampling(comparison.means.values()),
-            *_layout_note(comparison),
+            *_list_layout_notes(comparison),
         ],
         "recommended": list(choice.chosen),
         "objective": comparison.objective,
@@ -47,12 +47,12 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "pairing": "run n of every variant draws the same chance (common random numbers)",
         "intervals": "95 %; of differences simultaneous over the variants (Dunnett on pairs, or BCa for quantiles)",
         "runs_with_loss": {label: _describe_data_loss(comparison, label) for label in comparison.labels},
-        "expectations": _expectation_rows(comparison),
+        "expectations": _dump_expectations(comparison),
         "goals": goals,
         "show": list(comparison.requested),
         "selected": list(comparison.requested) if comparison.selected else [],
         "rows": [asdict(row) for row in comparison.table_rows],
-        "metrics": [_row(comparison, metric, definitions) for metric in names],
+        "metrics": [_dump_metric(comparison, metric, definitions) for metric in names],
     }
 
 
@@ -64,7 +64,7 @@ def _describe_condition(condition: Condition) -> dict[str, Any]:
     }
 
 
-def _layout_note(comparison: Comparison) -> list[str]:
+def _list_layout_notes(comparison: Comparison) -> list[str]:
     sharing = comparison.sharing_layout
     if not any(len(comparison.runs[label]) > 1 for label in sharing):
         return []
@@ -72,13 +72,13 @@ def _layout_note(comparison: Comparison) -> list[str]:
     return [describe_shared_layout(f"The runs of {who}")]
 
 
-def _expectation_rows(comparison: Comparison) -> list[dict[str, Any]]:
+def _dump_expectations(comparison: Comparison) -> list[dict[str, Any]]:
     rows: dict[str, dict[str, Any]] = {}
     for label, verdicts in comparison.verdicts.items():
         for verdict in verdicts:
-            name = expectation_label(verdict.text, verdict.metric, comparison.goal(verdict.metric).label)
+            name = format_expectation_label(verdict.text, verdict.metric, comparison.build_goal(verdict.metric).label)
             row = rows.setdefault(verdict.text, {"text": verdict.text, "label": name, "variants": {}})
-            row["variants"][label] = expectation_row(verdict)
+            row["variants"][label] = dump_verdict(verdict)
             if (label, verdict.metric) in comparison.expected_failures and not verdict.held:
                 row["variants"][label]["expected"] = True
     return list(rows.values())
@@ -89,8 +89,8 @@ def _describe_data_loss(comparison: Comparison, label: str) -> dict[str, Any] | 
     return None if found is None else {"hits": found[0], "runs": found[1], "interval": [found[2], found[3]]}
 
 
-def _row(comparison: Comparison, metric: str, definitions: Mapping[str, str]) -> dict[str, Any]:
-    goal = comparison.goal(metric)
+def _dump_metric(comparison: Comparison, metric: str, definitions: Mapping[str, str]) -> dict[str, Any]:
+    goal = comparison.build_goal(metric)
     cells = {label: cell for label in comparison.labels if (cell := comparison.cell(metric, label))}
     reference = comparison.references.get(metric)
     baselines = {label: comparison.get_part(label).baseline for label in cells}
@@ -100,14 +100,14 @@ def _row(comparison: Comparison, metric: str, definitions: Mapping[str, str]) ->
         "unit": comparison.units.get(metric, ""),
         "definition": definitions.get(metric, ""),
         "better": goal.better,
-        "variants": {label: _cell_row(cell, cells.get(baselines[label])) for label, cell in cells.items()},
+        "variants": {label: _dump_cell(cell, cells.get(baselines[label])) for label, cell in cells.items()},
         **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
     }
 
 
 def write_csv(comparison: Comparison, path: Path) -> None:
     """Write every metric as a table, with a row for each variant."""
-    with text_file(path.parent, path.name) as file:
+    with open_atomic_text(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(
             ("metric", "unit", "variant", "value", "low", "high", "difference", "difference_low", "difference_high",
@@ -117,37 +117,51 @@ def write_csv(comparison: Comparison, path: Path) -> None:
             for label in comparison.labels:
                 cell = comparison.cell(metric, label)
                 if cell is not None:
-                    writer.writerow((metric, comparison.units.get(metric, ""), label, *_csv_row(cell)))
+                    writer.writerow((metric, comparison.units.get(metric, ""), label, *_build_csv_row(cell)))
 
 
-def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
+def _dump_cell(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
     row: dict[str, Any] = {
-        "value": plain(cell.estimate.value),
+        "value": dump_number(cell.estimate.value),
         "at_least": isinstance(cell.estimate.value, AtLeast),
-        "interval": None if cell.estimate.interval is None else [plain(bound) for bound in cell.estimate.interval],
+        "interval": None if cell.estimate.interval is None else [dump_number(bound) for bound in cell.estimate.interval],
         "runs": cell.estimate.runs,
         **({"idle": True} if cell.estimate.is_idle else {}),
     }
     if cell.difference is not None and baseline is not None:
         bounds = row["at_least"], isinstance(baseline.estimate.value, AtLeast)
-        found = cell.difference
-        low_high = None if found.low is None or found.high is None else [plain(found.low), plain(found.high)]
+        difference = cell.difference
+        low_high = (
+            None
+            if difference.low is None or difference.high is None
+            else [dump_number(difference.low), dump_number(difference.high)]
+        )
         row["difference"] = {
-            "value": plain(found.value),
+            "value": dump_number(difference.value),
             "interval": low_high,
-            "within_chance": found.is_within_chance,
+            "within_chance": difference.is_within_chance,
             "bound": _BOUNDS.get(bounds),
-            "pairs": found.pairs,
-            "method": found.method,
+            "pairs": difference.pairs,
+            "method": difference.method,
         }
     return row
 
 
-def _csv_row(cell: Cell) -> tuple[Any, ...]:
+def _build_csv_row(cell: Cell) -> tuple[Any, ...]:
     low, high = cell.estimate.interval or (None, None)
-    found = cell.difference
+    difference = cell.difference
     at_least = int(isinstance(cell.estimate.value, AtLeast))
     value = float(cell.estimate.value)
-    if found is None:
+    if difference is None:
         return (value, low, high, None, None, None, None, None, at_least)
-    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, at_least)
+    return (
+        value,
+        low,
+        high,
+        difference.value,
+        difference.low,
+        difference.high,
+        difference.pairs,
+        difference.method,
+        at_least,
+    )

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.assessment.model import RepairOutcome
-from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.confinement import open_atomic_text
 from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.kernel.measures.phrases import capitalize
 
@@ -64,7 +64,7 @@ def list_repair_outcomes(document: Part, group: Group) -> list[str]:
 def write_overview(document: Part, folder: Path) -> None:
     """Write the table as CSV, with numbers in base units. ``note`` names lower bounds and whatever has no number."""
     columns = list_columns(document)
-    with text_file(folder, OVERVIEW_FILE) as file:
+    with open_atomic_text(folder, OVERVIEW_FILE) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(("section", "metric", "label", "unit", *columns, "note"))
         for group in list_groups(document):

@@ -17,8 +17,13 @@ from typing import Literal
 
 import numpy as np
 
-from feitian_sim.experiments.results.statistics import CONFIDENCE, compute_metric_interval, interval, mean
-from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
+from feitian_sim.experiments.results.statistics import (
+    CONFIDENCE,
+    compute_confidence_interval,
+    compute_metric_interval,
+    mean,
+)
+from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "one layout", "none"]
 #: Minimum number of runs for a bootstrap: with fewer, the resamples hardly differ.
@@ -53,17 +58,17 @@ class Difference:
         return None if includes_zero and self.method == "censored" else includes_zero
 
 
-def difference(name: str, ours: Sequence[float], baseline: Sequence[float], variants: int) -> Difference:
+def estimate_difference(name: str, ours: Sequence[float], baseline: Sequence[float], variants: int) -> Difference:
     """Return a metric's mean paired difference from the baseline, with its confidence interval.
 
     The interval is corrected for ``variants`` simultaneous comparisons with this baseline. If some values are lower
     bounds, it covers all possible differences and may be unbounded.
     """
     pairs = [float(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
-    minimum = [float(our_value) - upper_bound(other) for our_value, other in zip(ours, baseline, strict=True)]
-    greatest = [upper_bound(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
+    minimum = [float(our_value) - get_upper_bound(other) for our_value, other in zip(ours, baseline, strict=True)]
+    greatest = [get_upper_bound(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
     if minimum != greatest:
-        edges = [difference(name, edge, [0.0] * len(edge), variants) for edge in (minimum, greatest)]
+        edges = [estimate_difference(name, edge, [0.0] * len(edge), variants) for edge in (minimum, greatest)]
         low = -math.inf if edges[0].low is None else edges[0].low
         high = math.inf if edges[1].high is None else edges[1].high
         known = len(pairs) > 1 and (low, high) != (-math.inf, math.inf)
@@ -78,7 +83,7 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
         if low_high is not None:
             return Difference(value, *low_high, len(pairs), "BCa")
     error = float(np.std(pairs, ddof=1)) / math.sqrt(len(pairs))
-    half = critical_value(variants, len(pairs) - 1) * error
+    half = compute_critical_value(variants, len(pairs) - 1) * error
     return Difference(value, value - half, value + half, len(pairs), "t" if variants == 1 else "Dunnett")
 
 
@@ -104,7 +109,7 @@ def bootstrap_mean_interval(name: str, values: Sequence[float], confidence: floa
 
 
 @lru_cache(maxsize=256)
-def critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) -> float:
+def compute_critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) -> float:
     """Return Dunnett's two-sided critical value for ``variants`` comparisons with one baseline.
 
     For a single comparison, this is Student's t value. With probability ``confidence``, it bounds the largest absolute
@@ -129,29 +134,29 @@ def critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) 
     return float(brentq(measure_excess_coverage, alone, above, xtol=1e-3))
 
 
-def interval_of(name: str, values: Sequence[float]) -> tuple[float, float] | None:
+def compute_variant_interval(name: str, values: Sequence[float]) -> tuple[float, float] | None:
     """The 95 % interval of one variant's mean: BCa for skewed metrics with enough runs, else Student's t."""
     is_known = not any(isinstance(value, AtLeast) for value in values)
     if is_known and name.endswith(_SKEWED) and len(values) >= _FEWEST_FOR_BOOTSTRAP and min(values) < max(values):
-        found = bootstrap_mean_interval(name, values, CONFIDENCE)
-        if found is not None:
-            return found
+        bootstrapped = bootstrap_mean_interval(name, values, CONFIDENCE)
+        if bootstrapped is not None:
+            return bootstrapped
     return compute_metric_interval(name, values)
 
 
-def runs_needed(values: Sequence[float], precision: float) -> int:
+def estimate_runs_needed(values: Sequence[float], precision: float) -> int:
     """Estimate the runs needed to narrow the interval's half-width to ``precision`` times the mean.
 
     Returns the current count if that is already enough. Raises ValueError for fewer than two values.
     """
-    if (reached := relative_half_width(values)) <= precision:
+    if (reached := compute_relative_half_width(values)) <= precision:
         return len(values)
     return 2 * len(values) if math.isinf(reached) else math.ceil(len(values) * (reached / precision) ** 2)
 
 
-def relative_half_width(values: Sequence[float]) -> float:
+def compute_relative_half_width(values: Sequence[float]) -> float:
     """Return half of the interval of the mean as a share of the mean. Raises ValueError for fewer than two values."""
-    low_high = interval(values)
+    low_high = compute_confidence_interval(values)
     if low_high is None:
         raise ValueError("two runs at least are needed to see how much they vary")
     half, centre = (low_high[1] - low_high[0]) / 2, abs(mean(values))

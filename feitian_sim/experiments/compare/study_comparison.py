@@ -53,7 +53,7 @@ def add_measurements(comparison: Comparison, stored: Sequence[StoredRun], measur
     units |= {name: quantity.unit for name, quantity in measurements.quantities.items()}
     burst_sizes = set()
     for run in stored:
-        burst_sizes.update(run.read_tables().column("pangu.burst_surveyed", "failures")[:1].tolist())
+        burst_sizes.update(run.read_tables().read_column("pangu.burst_surveyed", "failures")[:1].tolist())
     labels = {}
     if len(burst_sizes) == 1:
         (size,) = burst_sizes

@@ -27,11 +27,11 @@ from feitian_sim.experiments.assessment.risks import is_usual_year
 from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS, know_any_rack
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs
-from feitian_sim.experiments.durability.task import assessment_task, create_cell, read_yearly_risk
+from feitian_sim.experiments.durability.task import create_assessment_task, create_cell, read_yearly_risk
 from feitian_sim.experiments.losses.estimator import require_horizon_ns
 from feitian_sim.experiments.losses.figures import METRICS, MTTDL, YEAR_S, Figure, apply_decreasing
 from feitian_sim.experiments.results import manifest
-from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.confinement import open_atomic_text
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.task import ScenarioSpec
@@ -41,7 +41,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Axes, Point, Study
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_failure
-from feitian_sim.pangu.durability.estimates import Estimate, hazard_of
+from feitian_sim.pangu.durability.estimates import Estimate, compute_hazard
 from feitian_sim.scenario import Loaded
 
 _SECTIONS = (Section.SURVIVAL, Section.YEARLY, Section.OUTAGE)
@@ -63,12 +63,12 @@ class Durability(StudyKind):
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
-        study = request.study(own_sweep="optional")
+        study = request.load_study(own_sweep="optional")
         for variant in study.variants.values():
             require_horizon_ns(variant)
         return replace(study, diagnostics=(*study.warn_of_unevaluated(), *study.warn_of_unequal_data()))
 
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[None]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[None]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if every variant fails."""
         name, count, listener = study.base.scenario.name, len(study.points), context.execution.listener
 
@@ -80,7 +80,7 @@ class Durability(StudyKind):
         tasks = []
         for point, variant in study.variants.items():
             spec, label = ScenarioSpec.of(variant, study.run_count), point.label or name
-            task = assessment_task(spec, study.folder_of(context.folder, point), label)
+            task = create_assessment_task(spec, study.locate_point_folder(context.folder, point), label)
             tasks.append(replace(task, notify=partial(report, label)) if context.is_in_process else task)
         outcomes = dict(zip(study.points, (yield tasks), strict=True))
         done, failed = _split_outcomes(study.base, outcomes.items())
@@ -94,7 +94,7 @@ class Durability(StudyKind):
         sections = (*_SECTIONS, Section.ROOM) if needs_cost else _SECTIONS
         level = choose_reserved_level(study.unvaried)
         table = yield from assess_designs(study, context, sections, reserved_level=level, yearly_risks=yearly_risks)
-        document = _document(study.base, study.axes, done, failed, table, self.target)
+        document = _build_document(study.base, study.axes, done, failed, table, self.target)
         write_json(context.folder / self.document_file, document)
         _write_csv(context.folder / "summary.csv", document)
         variants = document["variants"]
@@ -149,14 +149,14 @@ def _add_design_figures(variant: dict[str, Any], column: Column, *, knows_any_ra
         # A loss that is nearly certain says little of the time between losses.
         if isinstance(yearly, Risk) and not yearly.left_out and yearly.chance.high < 1:
             figures[MTTDL] = create_cell(
-                apply_decreasing(hazard_of(yearly.chance), lambda rate: YEAR_S / rate), "assessment"
+                apply_decreasing(compute_hazard(yearly.chance), lambda rate: YEAR_S / rate), "assessment"
             )
     if COST in column.cells and column.cells[COST].is_comparable and (cost := column.cells[COST].value) is not None:
         figures[COST] = create_cell(Estimate.exact(cost), "assessment")
     return variant | {"figures": variant["figures"] | figures}
 
 
-def _document(
+def _build_document(
     base: Loaded,
     axes: Axes,
     done: list[dict[str, Any]],
@@ -168,7 +168,7 @@ def _document(
     knows_any_rack = know_any_rack(column.cells for column in columns.values())
     done = [_add_design_figures(variant, columns[variant["label"]], knows_any_rack=knows_any_rack) for variant in done]
     for variant in done:
-        variant["reaches_target"] = None if target is None else _reaches(variant, target)
+        variant["reaches_target"] = None if target is None else _compare_with_target(variant, target)
     reaching = sorted(
         (variant for variant in done if variant["reaches_target"] == "yes"),
         key=lambda variant: variant["figures"].get(COST, {}).get("value") or math.inf,
@@ -199,7 +199,7 @@ def _document(
     }
 
 
-def _reaches(variant: Mapping[str, Any], target: float) -> str:
+def _compare_with_target(variant: Mapping[str, Any], target: float) -> str:
     """Compare the durability confidence interval with ``target`` nines: "yes", "no" or "uncertain"."""
     if variant["method"] is None:
         return "uncertain"
@@ -209,7 +209,7 @@ def _reaches(variant: Mapping[str, Any], target: float) -> str:
 
 def _write_csv(path: Path, document: Mapping[str, Any]) -> None:
     units = {metric["name"]: metric["unit"] for metric in document["metrics"]}
-    with text_file(path.parent, path.name) as file:
+    with open_atomic_text(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(
             [*document["axes"], "metric", "value", "low", "high", "unit", "effective_samples", "method", "left_out"]

@@ -12,7 +12,7 @@ from feitian_sim.experiments.assessment.model import Missing, Risk
 from feitian_sim.experiments.assessment.risks import add_default_faults, compute_yearly_risk
 from feitian_sim.experiments.assessment.table import dump_record, read_record
 from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict, run_figures
-from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, apply_decreasing, loss_figures
+from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, apply_decreasing, compute_loss_figures
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, dump_diagnostics
@@ -25,12 +25,12 @@ from feitian_sim.scenario.plugins.loader import blame_result, blame_user_code
 _DIGITS = 6
 
 
-def assessment_task(spec: ScenarioSpec, folder: Path, variant: str) -> DocumentTask:
-    """Return the task that stores the :func:`variant_document` of a scenario in ``folder``."""
-    return DocumentTask(spec, folder, variant, "assessment.json", variant_document)
+def create_assessment_task(spec: ScenarioSpec, folder: Path, variant: str) -> DocumentTask:
+    """Return the task that stores the :func:`assess_variant` of a scenario in ``folder``."""
+    return DocumentTask(spec, folder, variant, "assessment.json", assess_variant)
 
 
-def variant_document(
+def assess_variant(
     loaded: Loaded, folder: Path | None = None, notify: Callable[[str], None] = lambda _: None
 ) -> dict[str, Any]:
     """Assess one scenario, with the facts of its runs stored in ``folder``. Raises ScenarioError or SimulatedError.
@@ -43,7 +43,7 @@ def variant_document(
     """
     try:
         estimator = LossEstimator(add_default_faults(loaded), notify, folder=folder)
-        verdict = estimator.verdict()
+        verdict = estimator.reach_verdict()
     except SimulatedError:
         raise
     except Exception as error:
@@ -52,9 +52,9 @@ def variant_document(
         if theirs is None:
             raise
         raise theirs from error
-    methods = {method: _method(estimator, finding) for method, finding in verdict.findings.items()}
+    methods = {method: _dump_finding(estimator, finding) for method, finding in verdict.findings.items()}
     answer = verdict.answer
-    bottleneck = estimator.bottleneck(None if answer is None else answer.method)
+    bottleneck = estimator.find_bottleneck(None if answer is None else answer.method)
     of_losses = {} if answer is None else methods[answer.method]["figures"]
     repair_method = "plain" if estimator.estimate_rare_repairs() is None else "probes"
     of_runs = {
@@ -78,7 +78,7 @@ def variant_document(
 
 
 def read_yearly_risk(document: dict[str, Any]) -> Risk | Missing:
-    """Return the chance and the size of a loss in a year that belong to the nines of a :func:`variant_document`."""
+    """Return the chance and the size of a loss in a year that belong to the nines of a :func:`assess_variant`."""
     record = document["yearly_risk"]
     return read_record(Risk, record) if "chance" in record else read_record(Missing, record)
 
@@ -98,27 +98,27 @@ def _diagnose_verdict(verdict: Verdict) -> Iterator[Diagnostic]:
         yield Diagnostic(code="lower-bound", severity=Severity.WARNING, message=message, metrics=LOSS_METRICS)
 
 
-def _method(estimator: LossEstimator, finding: Finding) -> dict[str, Any]:
+def _dump_finding(estimator: LossEstimator, finding: Finding) -> dict[str, Any]:
     """Serialize one method's result for JSON, without metrics if the result was rejected."""
     losses, figures = finding.losses, {}
     if losses is not None and not finding.refused:
-        amounts = loss_figures(losses, estimator.horizon_s, estimator.runs.layout.data_bytes)
+        amounts = compute_loss_figures(losses, estimator.horizon_s, estimator.runs.layout.data_bytes)
         if finding.method == "plain":
             amounts[MTTDL] = apply_decreasing(losses.incidents, lambda count: estimator.horizon_s / count)
         figures = {name: create_cell(amount, finding.method) for name, amount in amounts.items()}
-    found = {
+    document = {
         "rejection_reason": finding.refused,
         "left_out": finding.left_out,
         "effective_samples": None if losses is None else _round_for_storage(losses.effective),
         "figures": figures,
     }
     if finding.method == "plain" and losses is not None:
-        found["incidents_seen"] = round(losses.incidents.effective)
-    return found
+        document["incidents_seen"] = round(losses.incidents.effective)
+    return document
 
 
 def create_cell(amount: Estimate, method: str) -> dict[str, Any]:
-    """Return an estimate as one of the ``figures`` of :func:`variant_document`."""
+    """Return an estimate as one of the ``figures`` of :func:`assess_variant`."""
     return {
         "value": _round_for_storage(amount.value),
         "interval": [_round_for_storage(amount.low), _round_for_storage(amount.high)],

@@ -6,14 +6,19 @@ from collections.abc import Iterator
 from math import log1p
 from typing import Any
 
-from feitian_sim.faults.cluster_names import Places, places
+from feitian_sim.faults.cluster_names import Places, build_places
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import candidates, select
+from feitian_sim.faults.targets import list_candidates, select
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, estimate_injections, piece_count
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.lint.expected_repairs import (
+    Repairs,
+    count_dataset_pieces,
+    estimate_injections,
+    sum_capacity_bytes,
+)
+from feitian_sim.scenario.roles import assign_roles
 
 #: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.
 _COPYING_S = 86_400.0
@@ -21,17 +26,20 @@ _COPYING_S = 86_400.0
 
 def estimate_batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
     """Yield the estimated number of replicas or erasure-coded fragments copied after each fault and drain."""
-    sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
+    sim, where = Simulation(scenario.seed), build_places(scenario.cluster, assign_roles(scenario))
     for fault in scenario.faults:
         names, pieces = _count_targets_and_pieces(fault, scenario, where, sim)
-        times = _times(fault, scenario.duration / SECOND) / (max(1, names) if fault.trigger == "trace" else 1)
-        yield Repairs(*_span(fault, scenario), pieces * times * _estimate_copied_ratio(fault, scenario))
+        times = _estimate_hits(fault, scenario.duration / SECOND) / (max(1, names) if fault.trigger == "trace" else 1)
+        yield Repairs(*_estimate_repair_span_s(fault, scenario), pieces * times * _estimate_copied_ratio(fault, scenario))
     for operation in scenario.operations:
         if operation.kind != "machine-add":
-            yield Repairs(*_span(operation, scenario), _count_targets_and_pieces(operation, scenario, where, sim)[1])
+            yield Repairs(
+                *_estimate_repair_span_s(operation, scenario),
+                _count_targets_and_pieces(operation, scenario, where, sim)[1],
+            )
 
 
-def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
+def _estimate_repair_span_s(fault: Any, scenario: Scenario) -> tuple[float, float]:
     """Return the start and end, in seconds, of the repair work that a fault or an operation causes."""
     duration_s = scenario.duration / SECOND
     if fault.at is not None:
@@ -43,16 +51,16 @@ def _count_targets_and_pieces(fault: Any, scenario: Scenario, where: Places, sim
     """Return the number of targets of a fault or operation, and how many replicas or fragments they store."""
     target = getattr(fault, "target", None)
     target = target if isinstance(target, Target) else None
-    names = select(target, candidates(target or Target(), fault.unit, where), sim.stream("estimate"))
+    names = select(target, list_candidates(target or Target(), fault.unit, where), sim.stream("estimate"))
     # A link or a switch stands for its machine or rack.
     parts = tuple(name.removesuffix("/nic").removesuffix("/uplink").removesuffix("/switch") for name in names)
     unit = fault.unit if fault.unit not in ("link", "switch") else "machine" if "/" in "".join(parts[:1]) else "rack"
-    return len(names), piece_count(scenario) * bytes_of(parts, unit, scenario.cluster) / max(
+    return len(names), count_dataset_pieces(scenario) * sum_capacity_bytes(parts, unit, scenario.cluster) / max(
         scenario.cluster.capacity_bytes, 1
     )
 
 
-def _times(fault: Any, duration_s: float) -> float:
+def _estimate_hits(fault: Any, duration_s: float) -> float:
     """Return how often a fault is expected to hit one target; for a trace, a guess of the total count."""
     if fault.trigger in ("at", "trace", "message"):
         return 100.0 if fault.trigger == "trace" else 1.0

@@ -11,18 +11,18 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.estimate.batched import estimate_batched_repairs
-from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, pilot_run, resident_bytes
+from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, read_resident_bytes, run_pilot
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.scenario import Loaded, Scenario
-from feitian_sim.scenario.lint.batched_limits import estimate_batched_bytes, tables_of_run
+from feitian_sim.scenario.lint.batched_limits import count_run_tables, estimate_batched_bytes
 from feitian_sim.scenario.lint.expected_repairs import (
     PER_PLACEMENT_S,
     PER_REPAIR_S,
     Repairs,
-    foreseen_repairs,
-    piece_count,
+    count_dataset_pieces,
+    estimate_repairs,
 )
 from feitian_sim.scenario.roles import list_absent
 
@@ -60,24 +60,24 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     """
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.baseline else 0)
-    chunks = chunk_count(scenario.pangu) if scenario.pangu else 0
+    chunks = estimate_chunk_count(scenario.pangu) if scenario.pangu else 0
     absent = list_absent(scenario)
     weight = choose_weight(scenario.pangu, scenario.cluster, absent) if scenario.pangu and scenario.is_batched else 1
     # A survey places every chunk.
     placed_weight = 1 if scenario.pangu and scenario.pangu.survey else weight
     kept_ratio = min(1.0, pilot_s * _PILOT_CHUNKS_PER_S * placed_weight / max(chunks, 1))
     small = _with_less_data(loaded, kept_ratio, weight)
-    before_bytes = resident_bytes()
-    pilot = pilot_run(small, pilot_s, build_twice=runs > 1)
+    before_bytes = read_resident_bytes()
+    pilot = run_pilot(small, pilot_s, build_twice=runs > 1)
 
-    repairs = sum(burst.replicas for burst in _repairs(loaded))
-    run_s, covered_repairs = _extrapolate(pilot, scenario, _repairs(small))
+    repairs = sum(burst.replicas for burst in _estimate_repairs(loaded))
+    run_s, covered_repairs = _extrapolate(pilot, scenario, _estimate_repairs(small))
     run_s += max(0.0, repairs - covered_repairs) * (
         _PER_BATCHED_REPAIR_S / weight if scenario.is_batched else PER_REPAIR_S
     )
-    build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) / placed_weight * PER_PLACEMENT_S
+    build_s = pilot.build_s + (1 - kept_ratio) * count_dataset_pieces(scenario) / placed_weight * PER_PLACEMENT_S
     if scenario.is_batched and kept_ratio < 1:
-        memory_bytes = estimate_batched_bytes(scenario, tables_of_run(scenario))
+        memory_bytes = estimate_batched_bytes(scenario, count_run_tables(scenario))
     else:
         memory_bytes = (
             before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _estimate_fact_bytes(pilot, run_s)
@@ -93,11 +93,11 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     )
 
 
-def _repairs(loaded: Loaded) -> list[Repairs]:
+def _estimate_repairs(loaded: Loaded) -> list[Repairs]:
     return (
         list(estimate_batched_repairs(loaded.scenario))
         if loaded.scenario.is_batched
-        else foreseen_repairs(loaded.scenario)
+        else estimate_repairs(loaded.scenario)
     )
 
 
@@ -109,7 +109,7 @@ def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tu
     duration_s = scenario.duration / SECOND
     # Repairs that last the whole run are part of the rate. A burst is not: the rate is measured before it.
     bursts = [burst for burst in repairs if burst.start_s > 0 or burst.end_s < duration_s]
-    covered = sum(burst.until(reached_s) if burst in bursts else burst.replicas for burst in repairs)
+    covered = sum(burst.estimate_repaired_by(reached_s) if burst in bursts else burst.replicas for burst in repairs)
     until_s = min((burst.start_s for burst in bursts), default=reached_s)
     samples = [sample for sample in pilot.samples if sample[0] <= until_s]
     if len(samples) < 2:
@@ -133,7 +133,9 @@ def _with_less_data(loaded: Loaded, ratio: float, weight: int) -> Loaded:
     fewer = {"bytes": round(scenario.pangu.dataset.bytes * ratio), "fill": None}
     pangu = scenario.pangu.model_copy(update={"dataset": scenario.pangu.dataset.model_copy(update=fewer)})
     if scenario.is_batched:
-        pangu = pangu.model_copy(update={"max_pieces": round(1.01 * ratio * piece_count(scenario) / weight) + 100})
+        pangu = pangu.model_copy(
+            update={"max_pieces": round(1.01 * ratio * count_dataset_pieces(scenario) / weight) + 100}
+        )
     return replace(loaded, scenario=scenario.model_copy(update={"pangu": pangu}))
 
 

@@ -52,7 +52,7 @@ class _Watch:
         self._limit_s = self._left_s = limit_s
         self._longest_ns = max(1, duration_ns // _CHECKS)
         self._step_ns = min(self._longest_ns, SECOND // 1000)
-        self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), resident_bytes()
+        self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), read_resident_bytes()
         self.samples = [(0.0, 0.0)]
         #: Growth of memory in the late part.
         self.late_bytes = 0
@@ -60,7 +60,7 @@ class _Watch:
 
     def check(self) -> float:
         """Take a sample, and return the CPU seconds used since the previous sample."""
-        clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
+        clock_s, modules, resident = process_time(), len(sys.modules), read_resident_bytes()
         took_s, spent_s = clock_s - self._clock_s, self.samples[-1][1]
         if modules > self._modules and took_s > _CHECK_EVERY_S:
             # Importing and compiling code happens once, so it is left out of the rate.
@@ -82,7 +82,7 @@ class _Watch:
         self._sim.call_later(self._step_ns, self._recheck)
 
 
-def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> Pilot:
+def run_pilot(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> Pilot:
     """Build a scenario's platform, and simulate for ``limit_s`` CPU seconds or until the run ends.
 
     With ``build_twice``, only the second build is timed, so that the build time excludes loading code.
@@ -92,7 +92,7 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
         build(loaded).dissolve()
     first_s = process_time() - started_s
     platform = build(loaded)
-    build_s, built_bytes = process_time() - started_s - first_s, resident_bytes()
+    build_s, built_bytes = process_time() - started_s - first_s, read_resident_bytes()
     watch = _Watch(platform.sim, loaded.scenario.duration, limit_s)
     try:
         platform.run()
@@ -101,12 +101,12 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
     else:
         is_whole = True
         watch.check()
-    end_bytes, grown = resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
+    end_bytes, grown = read_resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
     platform.dissolve()
     return Pilot(build_s, tuple(watch.samples), is_whole, built_bytes, end_bytes, grown)
 
 
-def resident_bytes() -> int:
+def read_resident_bytes() -> int:
     """Return this process's resident memory, or its peak if the system does not report the current value."""
     try:
         pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])

@@ -50,10 +50,10 @@ from feitian_sim.experiments.importers.crush_rule import (
     SITES,
     Location,
     Take,
-    levels,
+    choose_zone_and_rack_types,
     limit,
-    takes_of,
-    type_order,
+    order_bucket_types,
+    parse_takes,
 )
 from feitian_sim.experiments.importers.dump import Field, read_json, read_text
 from feitian_sim.experiments.importers.imported import Imported
@@ -62,12 +62,12 @@ from feitian_sim.experiments.importers.layout import (
     Host,
     Shortage,
     Usage,
+    build_storage_scenario,
     describe_assumed_rule,
+    format_decimal_size,
+    format_first_names,
     read_preset_config,
     refuse_shared_replicas,
-    size,
-    some,
-    storage_scenario,
 )
 from feitian_sim.experiments.importers.present import DataAmount, OtherDisks
 from feitian_sim.kernel import ScenarioError
@@ -76,7 +76,7 @@ from feitian_sim.kernel.units import format_size, parse_size
 from feitian_sim.pangu.config.cell import FullAtConfig
 from feitian_sim.pangu.crush.algorithm import Floats
 from feitian_sim.pangu.crush.map_file import BucketRecord, Design, DeviceRecord, MapFile
-from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
+from feitian_sim.pangu.redundancy import Redundancy, Replication, parse_redundancy
 from feitian_sim.scenario.source.extends import PRESETS, read_extended
 
 _COMMANDS = "`ceph report`, `ceph osd df tree` or `ceph osd tree`"
@@ -119,7 +119,7 @@ def import_ceph(
     and chooses among the pools that use it. ``data_bytes``, without redundancy, replaces the data of the dump.
     ``redundancy`` and ``failure_domain``, a type of bucket or ``osd``, are the rule of a tree. Raises ScenarioError.
     """
-    report, tree = _documents(paths)
+    report, tree = _read_report_and_tree(paths)
     if report and (redundancy or failure_domain is not None):
         option = "--redundancy" if redundancy else "--failure-domain"
         raise ScenarioError(
@@ -134,9 +134,11 @@ def import_ceph(
     has_fills = any(disk.used is not None for disk in disks.values())
     sums = _read_sums(report, disks, damage, result) if report and not has_fills else {}
     listed_disks = {number: replace(disk) for number, disk in disks.items()}
-    classes = _totals(list(disks.values()), lambda disk: disk.device_class)
+    classes = _describe_disk_totals(list(disks.values()), lambda disk: disk.device_class)
     if device_class is not None and device_class not in classes:
-        raise ScenarioError(f"--device-class: {paths[0]} has no class {device_class!r} (classes: {some(classes)})")
+        raise ScenarioError(
+            f"--device-class: {paths[0]} has no class {device_class!r} (classes: {format_first_names(classes)})"
+        )
     min_pieces = None
     usage = Usage()
     reported = None
@@ -145,7 +147,7 @@ def import_ceph(
         reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
         reported = ReportedMap(report, reported_tree, reweights)
         pools = _sort_pools(report, reported)
-        scheme, takes, pool_id, min_pieces, usage = _pool(
+        scheme, takes, pool_id, min_pieces, usage = _import_pool(
             report, reported, pools, buckets, disks, pool, device_class, result
         )
     elif pool is not None:
@@ -166,9 +168,11 @@ def import_ceph(
         reported = ReportedMap(report, reported_tree, reweights)
     located = _locate_eligible(takes, buckets, disks, device_class)
     if not located:
-        raise ScenarioError(f"{paths[0]}: no OSD with a size and a weight is in the rule '{some(map(str, takes))}'")
+        raise ScenarioError(
+            f"{paths[0]}: no OSD with a size and a weight is in the rule '{format_first_names(map(str, takes))}'"
+        )
     _account_for_disks(disks, located, buckets, result)
-    members, spread, machine_type = _hosts(located, disks, takes, scheme.width, result)
+    members, spread, machine_type = _import_hosts(located, disks, takes, scheme.width, result)
     kept = {number: disks[number] for numbers in members.values() for number in numbers}
     _account_for_fills([disk for disk in kept.values() if not disk.is_restored] or list(kept.values()), result)
     covered = _locate_all(takes, buckets, listed_disks, device_class)
@@ -198,11 +202,15 @@ def import_ceph(
     used = _scale_data(layout, kept, scheme, data_bytes, result)
     hosts = [_describe_host(host, numbers, disks, used) for host, numbers in members.items()]
     if mixed := [host.name for host, numbers in members.items() if len({disks[n].solid_state for n in numbers}) > 1]:
-        result.assumed.append(f"Hosts with hard and solid-state disks have only their commonest medium: {some(mixed)}.")
+        result.assumed.append(
+            f"Hosts with hard and solid-state disks have only their commonest medium: {format_first_names(mixed)}."
+        )
     placement = {"kind": "crush", "groups": layout.pools[0].groups, "balancer": layout.has_balancer}
     result.comments["pangu.placement"] = "Chunks are hashed to placement groups, and those to disks by the CRUSH map."
     preset_name = _choose_preset(report, hosts, result)
-    storage_scenario(result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage)
+    build_storage_scenario(
+        result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage
+    )
     _account_for_logs([disk for disk in kept.values() if not disk.solid_state], result)
     _account_for_min_size(min_pieces, result)
     pangu = result.scenario["pangu"]
@@ -271,7 +279,7 @@ def _describe_reported_amount(report: Field, leaving: Sequence[Disk], layout: La
         stats = (report["pool_stats"] or report["pgmap"]["pool_stats"]).index_by("poolid")
         own_stats = [stats[pool.id] for pool in layout.pools if pool.id in stats]
         if names and any(read_count(entry["stat_sum"]["num_objects_misplaced"]) for entry in own_stats):
-            cause = f"the report omits the bytes that are still to be drained from {some(names)}"
+            cause = f"the report omits the bytes that are still to be drained from {format_first_names(names)}"
             return describe_lower_bound(layout.raw_bytes or 0.0, scheme, [cause])
     return DataAmount()
 
@@ -310,8 +318,10 @@ def _list_other_disks(
     names = {number: bucket.name for number, bucket in buckets.items()}
     for pool in pools:
         with suppress(ScenarioError):
-            takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
-            members[pool["pool_name"].text()] = {n: disks[n] for n in _locate_eligible(takes, buckets, disks, None)}
+            takes = parse_takes(find_rule(report, pool), pool["size"].read_integer(least=1), names)
+            members[pool["pool_name"].read_string()] = {
+                n: disks[n] for n in _locate_eligible(takes, buckets, disks, None)
+            }
     return list_disks_of_pools(others, members, layout.healed_bytes)
 
 
@@ -319,7 +329,7 @@ def _read_full_ratios(osdmap: Field) -> dict[str, str]:
     """Return the keys of ``pangu.full_at`` that the map states. A ratio of 0 is one that was never set."""
     full_at = {}
     for key, name in (("copies", "backfillfull_ratio"), ("writes", "full_ratio")):
-        ratio = round(osdmap[name].number(0), 4)
+        ratio = round(osdmap[name].read_number(0), 4)
         if ratio > 1:
             osdmap[name].raise_expected("a ratio of at most 1")
         if ratio:
@@ -362,10 +372,13 @@ def _scale_data(
         max_bytes = raw_bytes * MAX_FILL / float(fills.max())
         problem = f"{fullest.name} would be {fills.max():.0%} full"
         if data_bytes is not None:
-            raise ScenarioError(f"--data: {problem}: state at most {size(max_bytes * scheme.data_share_ratio)}")
+            raise ScenarioError(
+                f"--data: {problem}: state at most {format_decimal_size(max_bytes * scheme.data_share_ratio)}"
+            )
         result.warnings.append(
             f"The data does not fit with full redundancy: {problem}. The scenario has only {max_bytes / raw_bytes:.0%} "
-            f"of the {size(raw_bytes * scheme.data_share_ratio)}, so its pangu.dataset.bytes is a lower bound."
+            f"of the {format_decimal_size(raw_bytes * scheme.data_share_ratio)}, so its pangu.dataset.bytes "
+            "is a lower bound."
         )
         raw_bytes = max_bytes
     elif (layout.is_balanced or not layout.has_balancer) and (data_bytes is not None or not listed.any()):
@@ -418,7 +431,7 @@ def _estimate_down_groups(disks: Sequence[Disk], result: Imported) -> None:
         disk.groups = min(MAX_DISK_GROUPS, round(groups_per_byte * (disk.used or 0)))
     result.assumed.append(
         f"OSDs that are down list no placement groups, so theirs ({sum(disk.groups for disk in unknown):,}) are "
-        f"estimated from their used bytes: {some(disk.name for disk in unknown)}."
+        f"estimated from their used bytes: {format_first_names(disk.name for disk in unknown)}."
     )
 
 
@@ -491,35 +504,35 @@ def _account_for_min_size(min_size: int | None, result: Imported) -> None:
         )
 
 
-def _documents(paths: Sequence[Path]) -> tuple[Field, Field]:
+def _read_report_and_tree(paths: Sequence[Path]) -> tuple[Field, Field]:
     """Return the report and the tree; one of them may be absent."""
-    found: dict[str, Field] = {}
+    documents: dict[str, Field] = {}
     for path in paths:
         text = read_text(path)
         document = read_table(text, path) or read_json(path, _COMMANDS, text)
         if not document["crushmap"] and not document["nodes"]:
             document.fail(f"has neither the field crushmap nor nodes: expected the output of {_COMMANDS}")
-        if found.setdefault("report" if document["crushmap"] else "tree", document) is not document:
+        if documents.setdefault("report" if document["crushmap"] else "tree", document) is not document:
             document.fail("is the second of its kind: give one report, one tree, or one of each")
     absent = Field(None, paths[0])
-    return found.get("report", absent), found.get("tree", absent)
+    return documents.get("report", absent), documents.get("tree", absent)
 
 
 def _read_osd_id(field: Field, taken: Container[int]) -> int:
-    if (number := field.whole()) in taken or number >= 2**31 - 1:
+    if (number := field.read_integer()) in taken or number >= 2**31 - 1:
         field.raise_expected("an id below 2147483647 that no other OSD has")
     return number
 
 
 def _read_reweight(field: Field) -> float:
-    return field.number(1) if field.number(1) <= 1 else field.raise_expected("a reweight from 0 to 1")
+    return field.read_number(1) if field.read_number(1) <= 1 else field.raise_expected("a reweight from 0 to 1")
 
 
 def _check_repeats(nodes: Sequence[Field]) -> None:
     """Raise ScenarioError for an id that a bucket lists twice, or that has more nodes than paths from the roots."""
     parents: dict[int, set[int]] = {}
     for node in nodes:
-        children = Counter(read_id(child) for child in node["children"].items(optional=True))
+        children = Counter(read_id(child) for child in node["children"].list_items(optional=True))
         for child, count in children.items():
             if count > 1:
                 node["children"].fail(f"the id {child} is listed {count} times: expected each once")
@@ -568,36 +581,36 @@ def _check_places(
 def _from_tree(tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
     buckets: dict[int, _Bucket] = {}
     disks: dict[int, Disk] = {}
-    nodes = [*tree["nodes"].items(), *tree["stray"].items(optional=True)]
+    nodes = [*tree["nodes"].list_items(), *tree["stray"].list_items(optional=True)]
     has_sizes = any(node["kb"] for node in nodes)
     _check_repeats(nodes)
     for node in nodes:
         if (number := read_id(node["id"])) < 0:
-            children = [read_id(child) for child in node["children"].items(optional=True)]
-            buckets[number] = _Bucket(node["name"].text(), node["type"].text(), children, node["children"])
+            children = [read_id(child) for child in node["children"].list_items(optional=True)]
+            buckets[number] = _Bucket(node["name"].read_string(), node["type"].read_string(), children, node["children"])
             continue
-        device_class = node["device_class"].text("") or NO_CLASS
-        capacity = node["kb"].number() * 1024 if has_sizes else node["crush_weight"].number() * _TIB
-        used = node["kb_used"].number() * 1024 if has_sizes else None
+        device_class = node["device_class"].read_string("") or NO_CLASS
+        capacity = node["kb"].read_number() * 1024 if has_sizes else node["crush_weight"].read_number() * _TIB
+        used = node["kb_used"].read_number() * 1024 if has_sizes else None
         if used is not None and used > capacity:
             node["kb_used"].raise_expected(f"at most kb, {capacity / 1024:.0f}")
-        if node["pgs"].whole(0) > MAX_DISK_GROUPS:
+        if node["pgs"].read_integer(0) > MAX_DISK_GROUPS:
             node["pgs"].raise_expected(f"at most {MAX_DISK_GROUPS:,} placement groups on an OSD")
-        weight = node["crush_weight"].number(capacity / _TIB)
+        weight = node["crush_weight"].read_number(capacity / _TIB)
         reweight = _read_reweight(node["reweight"])
         is_weightless = weight * UNIT_WEIGHT < 1 and (bool(node["crush_weight"]) or capacity > 0)
         # An OSD below several roots has a row in each.
         disks[_read_osd_id(node["id"], ())] = Disk(
-            name=node["name"].text(),
+            name=node["name"].read_string(),
             device_class=device_class,
             capacity=capacity,
             weight=weight,
             reweight=reweight,
             solid_state=_is_solid_state(device_class),
             unused="out" if not reweight else "of weight 0" if is_weightless else "" if capacity else UNKNOWN_SIZE,
-            down=node["status"].text("up") != "up",
+            down=node["status"].read_string("up") != "up",
             used=used,
-            groups=node["pgs"].whole(0),
+            groups=node["pgs"].read_integer(0),
         )
     if not buckets:
         tree["nodes"].fail("there are no hosts: expected `ceph osd df tree -f json`, with the word tree")
@@ -625,13 +638,13 @@ def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[di
     metadata = report["osd_metadata"].index_by("id")
     absent = Field(None, report.file)
     disks: dict[int, Disk] = {}
-    for osd in report["osdmap"]["osds"].items():
+    for osd in report["osdmap"]["osds"].list_items():
         number = _read_osd_id(osd["osd"], disks)
         # If the entry is damaged, the disk still has its part of the report's totals.
         assumed = Field({"osd": number, "in": 1, "up": 1}, report.file)
         disks[number] = _read_disk(assumed, absent, NO_CLASS, weights.get(number, 0))
         with damage.defer(number):
-            device_class = devices.get(number, absent)["class"].text("") or NO_CLASS
+            device_class = devices.get(number, absent)["class"].read_string("") or NO_CLASS
             disks[number] = replace(disks[number], device_class=device_class)
             disks[number] = _read_disk(osd, metadata.get(number, absent), device_class, weights.get(number, 0))
     # The CRUSH map may keep an OSD that was removed, but that has neither metadata nor groups.
@@ -647,7 +660,7 @@ def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[di
     measured = {}
     for number, item in report["pgmap"]["osd_stats"].index_by("osd").items():
         with damage.defer(number):
-            measured[number] = item["kb"].number() * 1024, item["kb_used"].number() * 1024
+            measured[number] = item["kb"].read_number() * 1024, item["kb_used"].read_number() * 1024
     if tree:
         listed = _from_tree(tree)[1]
         for number, disk in disks.items():
@@ -663,16 +676,16 @@ def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[di
 
 
 def _read_disk(osd: Field, metadata: Field, device_class: str, weight: float) -> Disk:
-    reweight = _read_reweight(osd["weight"]) if osd["in"].whole() else 0
+    reweight = _read_reweight(osd["weight"]) if osd["in"].read_integer() else 0
     return Disk(
-        name=f"osd.{osd['osd'].whole()}",
+        name=f"osd.{osd['osd'].read_integer()}",
         device_class=device_class,
-        capacity=metadata["bluestore_bdev_size"].number(0) or weight * _TIB,
+        capacity=metadata["bluestore_bdev_size"].read_number(0) or weight * _TIB,
         weight=weight,
         reweight=reweight,
         solid_state=_is_solid_state(device_class) or (device_class != "hdd" and metadata["rotational"].value in ("0", 0)),
         unused="out" if not reweight else "" if weight else "of weight 0",
-        down=not osd["up"].whole(),
+        down=not osd["up"].read_integer(),
         has_log_on_ssd=metadata["journal_rotational"].value in ("0", 0),
     )
 
@@ -693,7 +706,7 @@ def _read_sums(report: Field, disks: dict[int, Disk], damage: Damage, result: Im
     for name, group in groups.items():
         total = by_class[name] if by_class else report["osd_sum"]
         with damage.defer(*(number for number, disk in disks.items() if name in ("", disk.device_class))):
-            if any(not disk.unused and not disk.down for disk in group) or total["kb"].number(0):
+            if any(not disk.unused and not disk.down for disk in group) or total["kb"].read_number(0):
                 sums[name] = _scale_to_total(group, total)
     result.assumed.append(
         "The sizes of the disks are scaled to the report's total. For the size of each, also give the output of "
@@ -703,8 +716,8 @@ def _read_sums(report: Field, disks: dict[int, Disk], damage: Damage, result: Im
 
 
 def _scale_to_total(disks: Sequence[Disk], total: Field) -> _Sum:
-    capacity = total["kb"].number(least=1) * 1024
-    if total["kb_used"].number() * 1024 > capacity:
+    capacity = total["kb"].read_number(least=1) * 1024
+    if total["kb_used"].read_number() * 1024 > capacity:
         total["kb_used"].raise_expected(f"at most kb, {capacity / 1024:.0f}")
     # The total has a disk that is down only if the manager has had its statistics since it started.
     up_bytes = sum(disk.capacity for disk in disks if not disk.down)
@@ -712,7 +725,7 @@ def _scale_to_total(disks: Sequence[Disk], total: Field) -> _Sum:
     has_down = capacity > (up_bytes + all_bytes) / 2
     for disk in disks:
         disk.capacity *= capacity / max(1.0, all_bytes if has_down else up_bytes)
-    return _Sum(used_bytes=total["kb_used"].number() * 1024, has_down=has_down)
+    return _Sum(used_bytes=total["kb_used"].read_number() * 1024, has_down=has_down)
 
 
 def _list_totals(
@@ -745,7 +758,7 @@ def _list_totals(
     ]
 
 
-def _pool(
+def _import_pool(
     report: Field,
     reported: ReportedMap,
     pools: Sequence[Field],
@@ -764,30 +777,33 @@ def _pool(
     candidates = pools
     if wanted is not None:
         candidates = [pool for pool in pools if pool["pool_name"].value == wanted]
-        candidates = candidates or [pool for pool in pools if str(pool["pool"].whole()) == wanted]
+        candidates = candidates or [pool for pool in pools if str(pool["pool"].read_integer()) == wanted]
     for pool in candidates:
         is_chosen = device_class is None or wanted is not None
         with nullcontext() if is_chosen else reported.damage.tolerate("This pool is not chosen."):
-            reported.require(pool["pool"].whole())
-            takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
+            reported.require(pool["pool"].read_integer())
+            takes = parse_takes(find_rule(report, pool), pool["size"].read_integer(least=1), names)
             if device_class is None or _locate_eligible(takes, buckets, disks, device_class):
                 break
     else:
         if device_class is not None:
             reported.damage.require({number for number, disk in disks.items() if disk.device_class == device_class})
-        pool_names = some(str(pool["pool_name"].value) for pool in pools)
+        pool_names = format_first_names(str(pool["pool_name"].value) for pool in pools)
         named, classed = f" {wanted!r}" if wanted else "", f" on the class {device_class}" if device_class else ""
         report["osdmap"]["pools"].fail(
             f"there is no pool{named}{classed} (pools: {pool_names or 'none; import `ceph osd df tree -f json`'})"
         )
-    scheme, groups = _scheme(pool, report["osdmap"]["erasure_code_profiles"], result), pool["pg_num"].whole(least=1)
+    scheme, groups = (
+        _import_scheme(pool, report["osdmap"]["erasure_code_profiles"], result),
+        pool["pg_num"].read_integer(least=1),
+    )
     result.read.append(
-        f"Pool {pool['pool_name'].text()}: {scheme.name}, {groups:,} placement groups. "
+        f"Pool {pool['pool_name'].read_string()}: {scheme.name}, {groups:,} placement groups. "
         f"Rule: {'; '.join(map(str, takes))}."
     )
-    totals = stats.get(pool["pool"].whole(), Field(None, report.file))["stat_sum"]
-    usage = replace(_read_usage(totals) if totals else Usage(), stripe_bytes=pool["stripe_width"].whole(0))
-    return scheme, takes, pool["pool"].whole(), pool["min_size"].whole(0) or None, usage
+    totals = stats.get(pool["pool"].read_integer(), Field(None, report.file))["stat_sum"]
+    usage = replace(_read_usage(totals) if totals else Usage(), stripe_bytes=pool["stripe_width"].read_integer(0))
+    return scheme, takes, pool["pool"].read_integer(), pool["min_size"].read_integer(0) or None, usage
 
 
 def _sort_pools(report: Field, reported: ReportedMap) -> list[Field]:
@@ -795,8 +811,8 @@ def _sort_pools(report: Field, reported: ReportedMap) -> list[Field]:
     stored = {}
     for pool_id, entry in (report["pool_stats"] or report["pgmap"]["pool_stats"]).index_by("poolid").items():
         with reported.damage.tolerate("This pool counts as empty when the largest is chosen."):
-            stored[pool_id] = entry["stat_sum"]["num_bytes"].number(least=-math.inf)
-    return sorted(reported.sources.values(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
+            stored[pool_id] = entry["stat_sum"]["num_bytes"].read_number(least=-math.inf)
+    return sorted(reported.sources.values(), key=lambda pool: -stored.get(pool["pool"].read_integer(), 0))
 
 
 def _read_usage(totals: Field) -> Usage:
@@ -805,16 +821,22 @@ def _read_usage(totals: Field) -> Usage:
     return Usage(object_bytes=math.ceil(read_count(totals["num_bytes"]) / objects) if objects >= 1 else 0)
 
 
-def _scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:
-    width = pool["size"].whole(least=1)
-    if pool["type"].whole() != ERASURE_CODED:
-        return Replication(width) if pool["type"].whole() == 1 and width < 63 else pool["type"].raise_expected("1 or 3")
-    profile = profiles[pool["erasure_code_profile"].text()]
+def _import_scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:
+    width = pool["size"].read_integer(least=1)
+    if pool["type"].read_integer() != ERASURE_CODED:
+        return (
+            Replication(width)
+            if pool["type"].read_integer() == 1 and width < 63
+            else pool["type"].raise_expected("1 or 3")
+        )
+    profile = profiles[pool["erasure_code_profile"].read_string()]
     data = count_data_pieces(pool, profiles)
-    plugin = profile["plugin"].text("jerasure")
+    plugin = profile["plugin"].read_string("jerasure")
     if plugin == "lrc" and profile["l"]:
         with suppress(ValueError):
-            scheme = redundancy_from(f"lrc-{data}-{width - data - profile['m'].whole()}-{profile['m'].whole()}")
+            scheme = parse_redundancy(
+                f"lrc-{data}-{width - data - profile['m'].read_integer()}-{profile['m'].read_integer()}"
+            )
             result.assumed.append(
                 f"The code is {scheme.name}, of equal overhead. Unlike Ceph's, its local groups cover no global "
                 "parities and are not kept within a failure domain."
@@ -824,12 +846,12 @@ def _scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:
         differs = "repair reads more" if plugin == "clay" else "it may survive more losses, and repair reads more"
         result.assumed.append(f"A Reed-Solomon code of equal overhead stands for the plugin {plugin}: {differs}.")
     try:
-        return redundancy_from(f"rs-{data}-{width - data}" if data > 1 else f"replicas-{width}")
+        return parse_redundancy(f"rs-{data}-{width - data}" if data > 1 else f"replicas-{width}")
     except ValueError as error:
         profile.fail(f"with {data} data chunks in a pool of size {width}: {error}")
 
 
-def _below(buckets: dict[int, _Bucket], name: str) -> Iterator[tuple[int, Location]]:
+def _list_osds_below(buckets: dict[int, _Bucket], name: str) -> Iterator[tuple[int, Location]]:
     """Yield the id and location of each OSD under a bucket. The location includes the buckets above that one."""
     real = {number: bucket for number, bucket in buckets.items() if "~" not in bucket.name}
     parents = {child: number for number, bucket in reversed(real.items()) for child in bucket.children}
@@ -868,7 +890,7 @@ def _locate_all(
     return {
         number: location
         for take in takes
-        for number, location in _below(buckets, take.bucket)
+        for number, location in _list_osds_below(buckets, take.bucket)
         if (disk := disks.get(number))
         and take.device_class in ("", disk.device_class)
         and device_class in (None, disk.device_class)
@@ -887,13 +909,14 @@ def _create_take(
     located = {root: _locate_eligible([Take(root, "")], buckets, disks, device_class) for root in roots}
     root = max(roots, key=lambda name: sum(disks[number].capacity for number in located[name]), default="default")
     if domain not in (None, "osd", "host") and (locations := located.get(root)):
-        kinds = [kind for kind in reversed(type_order(list(locations.values()))) if kind not in ("host", "root")]
+        kinds = [kind for kind in reversed(order_bucket_types(list(locations.values()))) if kind not in ("host", "root")]
         if domain not in kinds:
             known = ", ".join(f"{kind:.60}" for kind in ("osd", "host", *kinds))
             raise ScenarioError(f"--failure-domain: the tree has no failure domain {domain!r}: expected one of {known}")
         if outside := [disks[number].name for number, location in locations.items() if domain not in location]:
             raise ScenarioError(
-                f"--failure-domain: no {domain} contains {some(outside)}: choose a type of bucket that has all OSDs"
+                f"--failure-domain: no {domain} contains {format_first_names(outside)}: choose a type of "
+                "bucket that has all OSDs"
             )
     return Take(root, device_class or "", [(domain or "host", scheme.width)], scheme.width)
 
@@ -914,8 +937,8 @@ def _account_for_rule(
     classes = sorted({disks[number].device_class for number in _locate_eligible([take], buckets, disks, None)})
     if len(classes) > 1:
         result.opening += (
-            f"Like Ceph's default rule, the import takes every device class ({some(classes)}). If your rule takes one "
-            "class, state it with --device-class.",
+            f"Like Ceph's default rule, the import takes every device class ({format_first_names(classes)}). "
+            "If your rule takes one class, state it with --device-class.",
         )
 
 
@@ -965,7 +988,9 @@ def _restore_domains(
                 # What it lists is out of date.
                 disk.used = 0.0
                 disk.groups = 0
-        result.assumed.append(f"Restored OSDs receive the missing copies: {some(disk.name for disk in out_disks)}.")
+        result.assumed.append(
+            f"Restored OSDs receive the missing copies: {format_first_names(disk.name for disk in out_disks)}."
+        )
     return any(disk.is_restored for disk in disks.values())
 
 
@@ -975,14 +1000,14 @@ def _find_shortage(
     """Count the domains of the first choice of ``take``. Also return its OSDs that are in, and those of domains out."""
     located = {
         number: location
-        for number, location in _below(buckets, take.bucket)
+        for number, location in _list_osds_below(buckets, take.bucket)
         if (disk := disks.get(number)) and disk.weight * UNIT_WEIGHT >= 1 and take.device_class in ("", disk.device_class)
     }
     (kind, _), *inner = take.choices or [("osd", 1)]
     pieces_per_domain = max(1, math.prod(count for _, count in inner))
     if located and (kind == "host" or (kind == "osd" and not scheme.is_code)):
         # The simulator keeps replicas on distinct hosts under any rule.
-        kind = _find_machine_type(type_order(list(located.values())))
+        kind = _find_machine_type(order_bucket_types(list(located.values())))
     domains: dict[str, list[Disk]] = {}
     for number, location in located.items():
         domains.setdefault(location.get(kind, disks[number].name), []).append(disks[number])
@@ -1003,13 +1028,13 @@ def _find_machine_type(order: Sequence[str]) -> str:
     return "host" if "host" in order or order[-1] in (*SITES, *GROUPS, "root") else order[-1]
 
 
-def _totals(disks: Sequence[Disk], key: Callable[[Disk], str]) -> dict[str, str]:
+def _describe_disk_totals(disks: Sequence[Disk], key: Callable[[Disk], str]) -> dict[str, str]:
     """Describe the number and capacity of the disks with each key."""
     groups: dict[str, list[float]] = {}
     for disk in disks:
         groups.setdefault(key(disk), []).append(disk.capacity)
     return {
-        name: f"{len(sizes)} with {size(sum(sizes)) if any(sizes) else 'no listed size'}"
+        name: f"{len(sizes)} with {format_decimal_size(sum(sizes)) if any(sizes) else 'no listed size'}"
         for name, sizes in sorted(groups.items())
     }
 
@@ -1018,30 +1043,34 @@ def _account_for_disks(
     disks: dict[int, Disk], located: dict[int, Location], buckets: dict[int, _Bucket], result: Imported
 ) -> None:
     kept = [disks[number] for number in located]
-    result.read += [f"OSDs of class {name}: {text}." for name, text in _totals(kept, lambda d: d.device_class).items()]
+    result.read += [
+        f"OSDs of class {name}: {text}." for name, text in _describe_disk_totals(kept, lambda d: d.device_class).items()
+    ]
     if down := [disk.name for disk in kept if disk.down and not disk.is_restored]:
-        result.assumed.append(f"OSDs that are down but in return: {some(down)}.")
+        result.assumed.append(f"OSDs that are down but in return: {format_first_names(down)}.")
     others = [disk for number, disk in disks.items() if number not in located]
-    reasons = _totals(others, lambda disk: disk.unused or f"of class {disk.device_class} and outside this rule or class")
+    reasons = _describe_disk_totals(
+        others, lambda disk: disk.unused or f"of class {disk.device_class} and outside this rule or class"
+    )
     result.ignored += [f"OSDs that are {reason}: {text}." for reason, text in reasons.items()]
-    classes = some(sorted({disk.device_class for disk in kept}))
+    classes = format_first_names(sorted({disk.device_class for disk in kept}))
     result.coverage = (
         f"The import covers {len(kept):,} of the {pluralize(len(disks), 'disk')} in the dump: "
-        f"{size(sum(disk.capacity for disk in kept))} of class {classes}."
+        f"{format_decimal_size(sum(disk.capacity for disk in kept))} of class {classes}."
     )
     if others:
-        left_out = _totals(others, lambda disk: disk.unused or f"of class {disk.device_class}")
-        result.coverage += f" Left out: {some(f'{text} ({reason})' for reason, text in left_out.items())}."
+        left_out = _describe_disk_totals(others, lambda disk: disk.unused or f"of class {disk.device_class}")
+        result.coverage += f" Left out: {format_first_names(f'{text} ({reason})' for reason, text in left_out.items())}."
     hosts = {location.get("host") for location in located.values()}
     if empty := [b.name for b in buckets.values() if b.kind == "host" and "~" not in b.name and b.name not in hosts]:
-        result.ignored.append(f"Hosts without such disks: {some(empty)}.")
+        result.ignored.append(f"Hosts without such disks: {format_first_names(empty)}.")
 
 
-def _hosts(
+def _import_hosts(
     located: dict[int, Location], disks: dict[int, Disk], takes: Sequence[Take], width: int, result: Imported
 ) -> tuple[dict[Host, list[int]], dict[str, int], str]:
     """Return the OSDs of each machine, the rule's limits for zones, racks and machines, and the type of a machine."""
-    order = type_order(list(located.values()))
+    order = order_bucket_types(list(located.values()))
     machine = _find_machine_type(order)
     if machine not in order:
         order.append(machine)
@@ -1050,7 +1079,7 @@ def _hosts(
             f"crushmap.rules: the pool's rule chooses the type {unknown[0]!r}, but no such bucket has OSDs"
         )
     if hostless := [disks[number].name for number, location in located.items() if machine not in location]:
-        result.assumed.append(f"Each OSD without a host is a machine: {some(hostless)}.")
+        result.assumed.append(f"Each OSD without a host is a machine: {format_first_names(hostless)}.")
     located = {number: {machine: disks[number].name, **location} for number, location in located.items()}
     locations = list(located.values())
     counts = {kind: len({location.get(kind) for location in locations}) for kind in order}
@@ -1058,12 +1087,14 @@ def _hosts(
     most = {kind: limit(kind, takes, locations, order) for kind in (*above, machine)}
     # A type adds a limit only if the next one out allows more.
     limited = [kind for index, kind in enumerate(above) if most[kind] < (most[above[index - 1]] if index else width)]
-    zone, rack = levels(above, limited)
+    zone, rack = choose_zone_and_rack_types(above, limited)
     if not rack and counts.get("rack") == 1:
         rack = "rack"
     result.read += [f"Buckets of type {kind} are {level}." for kind, level in ((zone, "zones"), (rack, "racks")) if kind]
     if dropped := [kind for kind in order if kind not in (zone, rack, machine, "root")]:
-        result.ignored.append(f"Buckets of type {some(dropped)} are in the map, but are no failure domains.")
+        result.ignored.append(
+            f"Buckets of type {format_first_names(dropped)} are in the map, but are no failure domains."
+        )
     spread = {level: most[kind] for level, kind in (("zone", zone), ("rack", rack)) if kind in limited}
     members: dict[Host, list[int]] = {}
     for number, location in sorted(located.items()):

@@ -14,7 +14,7 @@ from feitian_sim.experiments.importers.ceph_map import MAX_DISK_GROUPS, MappedPo
 from feitian_sim.experiments.importers.ceph_usage import PoolSize, Total, heal, read_pool_size
 from feitian_sim.experiments.importers.dump import Field
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import size, some
+from feitian_sim.experiments.importers.layout import format_decimal_size, format_first_names
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.crush.algorithm import Floats, Ints, Mask
 from feitian_sim.pangu.crush.crush_map import CrushMap, Step
@@ -128,7 +128,8 @@ def lay_out_report(
         result.read.append(f"The map gives each OSD the groups of num_pg_by_osd, to within {_MAX_COUNT_ERROR}.")
     elif unsupported:
         result.warnings.append(
-            f"The map has {some(unsupported)}, which is not supported. Its groups are generated, with straw2 and the "
+            f"The map has {format_first_names(unsupported)}, which is not supported. Its groups are "
+            "generated, with straw2 and the "
             "tunables of Jewel on the same tree, so single disks are not as full as the real ones."
         )
         pools = [MappedPool.create(pool.record.model_copy(update={"upmaps": {}}), pool.crush_map) for pool in pools]
@@ -247,7 +248,7 @@ def _fit_fills(buckets: Mapping[int, BucketRecord], pool: MappedPool, disks: Seq
         if (listed := np.array([disk.groups for disk in disks], dtype=np.float64)).any():
             is_unexplained |= _find_unexplained(pool, listed, 1.0)
     if is_unexplained.any():
-        names = some(disks[number].name for number in np.flatnonzero(is_unexplained).tolist())
+        names = format_first_names(disks[number].name for number in np.flatnonzero(is_unexplained).tolist())
         result.assumed.append(
             f"Hashing cannot explain the fills of {names}, so a backfill is unfinished. Runs start from the listed "
             "fills, and capacity is that after the backfill."
@@ -344,7 +345,8 @@ def _heal_pools(
     own_bytes = raw_bytes * shares[:, own].sum(axis=1)
     if missing_bytes := float((own_bytes * [entry.missing_ratio for entry in sizes]).sum()):
         result.read.append(
-            f"The cluster is degraded: {missing_bytes / own_bytes.sum():.1%} of the copies ({size(missing_bytes)}) are "
+            f"The cluster is degraded: {missing_bytes / own_bytes.sum():.1%} of the copies "
+            f"({format_decimal_size(missing_bytes)}) are "
             "missing. The scenario starts healed, and the used bytes include them."
         )
     return raw_bytes
@@ -381,11 +383,11 @@ def _account_for_pools(records: Sequence[PoolRecord], other_names: Sequence[str]
         f"The CRUSH map, with the reweights of the OSDs and {pluralize(upmap_count, 'upmap')}{weight_set}."
     )
     if len(records) > 1:
-        names = some(record.name for record in sorted(records[1:], key=lambda record: -record.raw_bytes))
+        names = format_first_names(record.name for record in sorted(records[1:], key=lambda record: -record.raw_bytes))
         result.read.append(f"Other pools that add to the fill of these disks (choose one with --pool): {names}.")
         result.assumed.append(
             f"The amount of data includes the other pools on these disks, as if pool {records[0].name:.60} stored their "
             "bytes. In a run, all data has the redundancy and the groups of that pool."
         )
     if other_names:
-        result.ignored.append(f"Pools on other disks (choose one with --pool): {some(other_names)}.")
+        result.ignored.append(f"Pools on other disks (choose one with --pool): {format_first_names(other_names)}.")

@@ -61,7 +61,7 @@ _Record = TypeVar("_Record", bound=BaseModel)
 
 def read_id(field: Field) -> int:
     """Return the id of a bucket or OSD."""
-    return field.whole(least=-math.inf)
+    return field.read_integer(least=-math.inf)
 
 
 def create_record(kind: type[_Record], source: Field, **values: Any) -> _Record:
@@ -77,7 +77,7 @@ def find_rule(report: Field, pool: Field) -> Field:
     """Return the rule of a pool. Raises ScenarioError."""
     # Before Luminous, a pool names a rule set.
     key, number = ("ruleset", pool["crush_ruleset"]) if pool["crush_ruleset"] else ("rule_id", pool["crush_rule"])
-    rule = report["crushmap"]["rules"].index_by(key).get(number.whole())
+    rule = report["crushmap"]["rules"].index_by(key).get(number.read_integer())
     return rule or number.raise_expected("the id of a rule in crushmap.rules")
 
 
@@ -92,7 +92,7 @@ class ReportedTree:
         #: The entries of all buckets, by id.
         self.sources: dict[int, Field] = {}
         listed = report["crushmap"]["buckets"]
-        for source in listed.items():
+        for source in listed.list_items():
             with damage.tolerate("This bucket is left out."):
                 bucket_id = read_id(source["id"])
                 with damage.defer(bucket_id):
@@ -124,10 +124,10 @@ class ReportedTree:
         return [bucket_id for bucket_id, source in self.sources.items() if source["name"].value == name]
 
     def _read_bucket(self, source: Field) -> BucketRecord:
-        items = {read_id(item["id"]): item["weight"].whole() for item in source["items"].items()}
+        items = {read_id(item["id"]): item["weight"].read_integer() for item in source["items"].list_items()}
         items.pop(_NO_OSD, None)
         return create_record(
-            BucketRecord, source, name=source["name"].text(), type=source["type_name"].text(), items=items
+            BucketRecord, source, name=source["name"].read_string(), type=source["type_name"].read_string(), items=items
         )
 
     def _spread_errors(self) -> None:
@@ -211,7 +211,7 @@ class ReportedMap:
         self.buckets = tree.buckets
         self.damage = tree.damage
         tries = report["crushmap"]["tunables"]["choose_total_tries"]
-        self.total_tries = tries.whole(50, least=1)
+        self.total_tries = tries.read_integer(50, least=1)
         if self.total_tries > MAX_TRIES:
             tries.raise_expected(f"at most {MAX_TRIES:,}")
         #: By the id of a pool, the features for which its groups are not the real ones.
@@ -223,7 +223,7 @@ class ReportedMap:
         self.errors: dict[int, ScenarioError] = {}
         #: By the key of a list in the OSD map, its entries by the pool in their group's name.
         self._entries: dict[str, dict[str, list[Field]]] = {}
-        for pool in report["osdmap"]["pools"].items():
+        for pool in report["osdmap"]["pools"].list_items():
             with self.damage.tolerate("This pool is left out."):
                 self._add_pool(pool)
         if sum(record.groups for record in self.pools.values()) > MAX_GROUPS:
@@ -260,7 +260,7 @@ class ReportedMap:
         malformed, adds a warning and returns None.
         """
         with self.damage.tolerate("The groups of the map are not compared with num_pg_by_osd."):
-            if rows := self._report["num_pg_by_osd"].items(optional=True):
+            if rows := self._report["num_pg_by_osd"].list_items(optional=True):
                 return self._compute_excess(rows, pools, down_ids)
         return None
 
@@ -270,7 +270,7 @@ class ReportedMap:
         counts: list[int] = ((pool.disks >= 0) & is_up[pool.disks]).sum(axis=1).tolist()
         try:
             for group, entry in self._index_by_group("pg_temp", pool.record.id).items():
-                acting_ids = {read_id(osd) for osd in entry["osds"].items()} - down_ids - {_NO_OSD}
+                acting_ids = {read_id(osd) for osd in entry["osds"].list_items()} - down_ids - {_NO_OSD}
                 counts[group] = len(acting_ids) or counts[group]
         except ScenarioError:
             return []
@@ -280,15 +280,15 @@ class ReportedMap:
         numbers = {device_id: number for number, device_id in enumerate(self._reweights)}
         excess = np.zeros(len(numbers) + 1, dtype=np.int64)
         for row in rows:
-            device_id = row["osd"].whole()
-            if device_id != _NO_OSD and device_id not in self._osd_ids and row["num_acting_pg"].whole():
+            device_id = row["osd"].read_integer()
+            if device_id != _NO_OSD and device_id not in self._osd_ids and row["num_acting_pg"].read_integer():
                 row["osd"].raise_expected("the id of an OSD in osdmap.osds")
             if device_id in numbers:
-                excess[numbers[device_id]] = row["num_acting_pg"].whole()
+                excess[numbers[device_id]] = row["num_acting_pg"].read_integer()
         for pool in pools:
             excess[:-1] -= pool.count_groups()
             for group, entry in self._index_by_group("pg_temp", pool.record.id).items():
-                if acting_ids := {read_id(osd) for osd in entry["osds"].items()} - down_ids - {_NO_OSD}:
+                if acting_ids := {read_id(osd) for osd in entry["osds"].list_items()} - down_ids - {_NO_OSD}:
                     np.add.at(excess, pool.disks[group], 1)
                     np.subtract.at(excess, [numbers.get(device_id, -1) for device_id in acting_ids], 1)
         excess[[numbers.get(device_id, -1) for device_id in down_ids]] = 0
@@ -298,22 +298,22 @@ class ReportedMap:
         """Return a pool's entries of a list in the OSD map by group. Those of groups that are gone are left out."""
         if key not in self._entries:
             self._entries[key] = {}
-            for entry in self._report["osdmap"][key].items(optional=True):
+            for entry in self._report["osdmap"][key].list_items(optional=True):
                 with self.damage.tolerate("This entry is left out."):
-                    prefix = entry["pgid"].text().partition(".")[0]
+                    prefix = entry["pgid"].read_string().partition(".")[0]
                     if not prefix.isdecimal():
                         entry["pgid"].raise_expected(_GROUP_EXAMPLE)
                     self._entries[key].setdefault(prefix, []).append(entry)
         entries = {}
         for entry in self._entries[key].get(str(pool_id), ()):
-            if not (name := _GROUP_NAME.fullmatch(entry["pgid"].text())):
+            if not (name := _GROUP_NAME.fullmatch(entry["pgid"].read_string())):
                 entry["pgid"].raise_expected(_GROUP_EXAMPLE)
-            if (group := int(name[1], 16)) < self.sources[pool_id]["pg_num"].whole():
+            if (group := int(name[1], 16)) < self.sources[pool_id]["pg_num"].read_integer():
                 entries[group] = entry
         return entries
 
     def _add_pool(self, pool: Field) -> None:
-        pool_id = pool["pool"].whole()
+        pool_id = pool["pool"].read_integer()
         try:
             if self.sources.setdefault(pool_id, pool) is not pool:
                 pool["pool"].raise_expected("an id that no other pool has")
@@ -330,15 +330,15 @@ class ReportedMap:
 
     def _approximate_pool(self, pool: Field) -> PoolRecord | None:
         """Return a pool on all OSDs of the first bucket that its rule takes; None if there is no such bucket."""
-        for step in find_rule(self._report, pool)["steps"].items():
+        for step in find_rule(self._report, pool)["steps"].list_items():
             for bucket_id in [step["item"].value, *self._tree.find(step["item_name"].value)]:
                 if isinstance(bucket_id, int) and bucket_id in self.buckets:
                     groups = _APPROXIMATE_GROUPS_PER_DISK * max(1, self._count_devices([bucket_id]))
                     return create_record(
                         PoolRecord,
                         pool,
-                        id=pool["pool"].whole(),
-                        name=pool["pool_name"].text(),
+                        id=pool["pool"].read_integer(),
+                        name=pool["pool_name"].read_string(),
                         width=1,
                         groups=groups,
                         placed_groups=groups,
@@ -354,8 +354,8 @@ class ReportedMap:
         upmaps: dict[int, list[tuple[int, int]]] = {}
         for group, entry in self._index_by_group("pg_upmap_items", pool_id).items():
             upmaps[group] = []
-            for mapping in entry["mappings"].items():
-                pair = mapping["from"].whole(), mapping["to"].whole()
+            for mapping in entry["mappings"].list_items():
+                pair = mapping["from"].read_integer(), mapping["to"].read_integer()
                 # A healed group has no gaps.
                 if _NO_OSD not in pair:
                     with self.damage.tolerate("This upmap is left out, as in Ceph."):
@@ -365,13 +365,13 @@ class ReportedMap:
         return upmaps
 
     def _read_pool(self, pool: Field) -> PoolRecord:
-        pool_id = pool["pool"].whole()
+        pool_id = pool["pool"].read_integer()
         unsupported = self.unsupported.setdefault(pool_id, [])
-        groups = pool["pg_num"].whole(least=1)
-        placed_groups = pool["pg_placement_num"].whole(groups, least=1)
+        groups = pool["pg_num"].read_integer(least=1)
+        placed_groups = pool["pg_placement_num"].read_integer(groups, least=1)
         if placed_groups > groups:
             pool["pg_placement_num"].raise_expected(f"at most pg_num, {groups}")
-        if not 1 <= pool["size"].whole() <= 64:
+        if not 1 <= pool["size"].read_integer() <= 64:
             pool["size"].raise_expected("1 to 64")
         source = find_rule(self._report, pool)
         rule = list(self._read_steps(source, unsupported))
@@ -380,27 +380,27 @@ class ReportedMap:
         if problem := next(list_rule_problems(rule, self.buckets), ""):
             source["steps"].fail(problem)
         # Checked before the groups are mapped, which takes time and memory for each.
-        max_groups = MAX_DISK_GROUPS * max(1, self._count_devices(taken_ids)) // pool["size"].whole()
+        max_groups = MAX_DISK_GROUPS * max(1, self._count_devices(taken_ids)) // pool["size"].read_integer()
         if groups > max_groups:
             pool["pg_num"].raise_expected(
                 f"at most {max_groups:,}, which is {MAX_DISK_GROUPS:,} placement groups on an OSD"
             )
         if self._index_by_group("pg_upmap", pool_id):
             unsupported.append("pg_upmap")
-        if not pool["flags"].whole(1) & 1:
+        if not pool["flags"].read_integer(1) & 1:
             unsupported.append("no flag hashpspool")
         tunables = self._report["crushmap"]["tunables"]
-        if any(tunables[name].whole(value) != value for name, value in _TUNABLES.items()):
+        if any(tunables[name].read_integer(value) != value for name, value in _TUNABLES.items()):
             unsupported.append("tunables from before Jewel")
         bucket_ids = {item for item in self._tree.list_below(taken_ids) if item < 0}
-        algorithms = {self._tree.sources[bucket_id]["alg"].text("straw2") for bucket_id in bucket_ids}
+        algorithms = {self._tree.sources[bucket_id]["alg"].read_string("straw2") for bucket_id in bucket_ids}
         unsupported += [f"{algorithm:.20} buckets" for algorithm in sorted(algorithms - {"straw2"})]
         return create_record(
             PoolRecord,
             pool,
             id=pool_id,
-            name=pool["pool_name"].text(),
-            width=pool["size"].whole(),
+            name=pool["pool_name"].read_string(),
+            width=pool["size"].read_integer(),
             groups=groups,
             placed_groups=placed_groups,
             rule=rule,
@@ -411,18 +411,22 @@ class ReportedMap:
 
     def _read_steps(self, rule: Field, unsupported: list[str]) -> Iterator[tuple[str, int, str]]:
         """Yield the steps of a rule, or the nearest ones that are supported."""
-        for step in rule["steps"].items():
-            operation = step["op"].text()
+        for step in rule["steps"].list_items():
+            operation = step["op"].read_string()
             if operation == "take":
                 yield operation, read_id(step["item"]), DEVICE
             elif operation == "emit":
                 yield operation, 0, DEVICE
             elif operation == "choosemsr":
                 unsupported.append("an MSR rule")
-                yield "choose_indep", read_id(step["num"]), step["type"].text()
+                yield "choose_indep", read_id(step["num"]), step["type"].read_string()
             elif operation in get_args(Operation):
-                yield operation, read_id(step["num"]), DEVICE if operation.startswith("set_") else step["type"].text()
-            elif (name := operation.removeprefix("set_")) in _TUNABLES and step["num"].whole() != _TUNABLES[name]:
+                yield (
+                    operation,
+                    read_id(step["num"]),
+                    DEVICE if operation.startswith("set_") else step["type"].read_string(),
+                )
+            elif (name := operation.removeprefix("set_")) in _TUNABLES and step["num"].read_integer() != _TUNABLES[name]:
                 unsupported.append(f"the step {operation}")
             elif operation != "noop" and not operation.startswith("set_"):
                 step["op"].raise_expected(f"one of {', '.join(get_args(Operation))}")
@@ -431,16 +435,18 @@ class ReportedMap:
         """Return the weights by bucket. Only damage to those of ``bucket_ids`` raises ScenarioError."""
         choose_args = self._report["crushmap"]["choose_args"]
         weights = {}
-        for entry in (choose_args[str(pool_id)] or choose_args["-1"]).items(optional=True):
+        for entry in (choose_args[str(pool_id)] or choose_args["-1"]).list_items(optional=True):
             bucket_id = read_id(entry["bucket_id"])
             with nullcontext() if bucket_id in bucket_ids else self.damage.tolerate("These weights are left out."):
                 if bucket_id not in self.buckets:
                     entry["bucket_id"].raise_expected("the id of a bucket in crushmap.buckets")
-                positions = entry["weight_set"].items(optional=True)
+                positions = entry["weight_set"].list_items(optional=True)
                 if entry["ids"] or any(position.value != positions[0].value for position in positions):
                     unsupported.append("weights by position")
                 if positions:
-                    if len(positions[0].items()) != (item_count := len(self.buckets[bucket_id].items)):
+                    if len(positions[0].list_items()) != (item_count := len(self.buckets[bucket_id].items)):
                         positions[0].raise_expected(f"{item_count} weights, one for each item of the bucket")
-                    weights[bucket_id] = [round(weight.number() * UNIT_WEIGHT) for weight in positions[0].items()]
+                    weights[bucket_id] = [
+                        round(weight.read_number() * UNIT_WEIGHT) for weight in positions[0].list_items()
+                    ]
         return weights

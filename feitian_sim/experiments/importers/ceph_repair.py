@@ -20,7 +20,12 @@ from scipy.optimize import brentq
 from feitian_sim.experiments.importers.ceph_layout import GROUPS_PER_DISK, UNKNOWN_SIZE, Disk
 from feitian_sim.experiments.importers.crush_rule import Location
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import describe_one_piece_each, describe_shared_replicas, size, some
+from feitian_sim.experiments.importers.layout import (
+    describe_one_piece_each,
+    describe_shared_replicas,
+    format_decimal_size,
+    format_first_names,
+)
 from feitian_sim.experiments.importers.present import NEGLIGIBLE_RATIO, DataAmount
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.crush.algorithm import Floats
@@ -97,7 +102,9 @@ def heal_tree(
     if not is_short or is_rule_in_doubt:
         raw_bytes = listed_bytes
     sentences = []
-    causes = [f"the dump lists no current bytes for {some(disk.name for disk in unlisted)}"] if unlisted else []
+    causes = (
+        [f"the dump lists no current bytes for {format_first_names(disk.name for disk in unlisted)}"] if unlisted else []
+    )
     refilling = []
     likely_bytes = 0.0
     if is_rule_in_doubt:
@@ -108,7 +115,7 @@ def heal_tree(
     elif len(domains) > scheme.width:
         refilling = _find_refilling(domains, scheme.width, negligible_bytes)
         if refilling:
-            names = some(domain.name for domain in refilling)
+            names = format_first_names(domain.name for domain in refilling)
             causes.append(f"the fill of {names} is too low for the weight, as after an addition or a loss of disks")
         elif is_short and not unlisted:
             causes.append(f"the other {domain_type}s lack copies that {fullest.name:.60} has")
@@ -120,7 +127,7 @@ def heal_tree(
             raw_bytes = max(raw_bytes, likely_bytes)
             causes = []
             result.assumed.append(
-                f"{some(disk.name for disk in unlisted)} will be out. Their copies, by their weight, add "
+                f"{format_first_names(disk.name for disk in unlisted)} will be out. Their copies, by their weight, add "
                 f"{raw_bytes / listed_bytes - 1:.1%} to the others."
             )
         elif not causes:
@@ -137,8 +144,10 @@ def heal_tree(
             sentences.append(_describe_shortfalls(refilling, fullest.listed_bytes))
     if draining := [disk for domain in domains for disk in domain.draining]:
         drained_bytes = sum(disk.used or 0.0 for disk in draining)
-        names = some(disk.name for disk in draining)
-        sentences.append(f"The data includes the {size(drained_bytes)} that are still to be drained from {names}.")
+        names = format_first_names(disk.name for disk in draining)
+        sentences.append(
+            f"The data includes the {format_decimal_size(drained_bytes)} that are still to be drained from {names}."
+        )
     for disk in (disk for domain in refilling if not domain.loses_disks for disk in domain.kept):
         disk.is_refilling = True
     _distribute(domains, raw_bytes, scheme.width, result)
@@ -156,11 +165,12 @@ def describe_lower_bound(
     ``likely_bytes``: the estimate if no copy has been rebuilt, or 0. All bytes include the redundancy.
     """
     sentences = [
-        f"The amount of data, {size(raw_bytes * scheme.data_share_ratio)}, is a lower bound: {'; '.join(causes)}. Only "
+        f"The amount of data, {format_decimal_size(raw_bytes * scheme.data_share_ratio)}, is a lower bound: "
+        f"{'; '.join(causes)}. Only "
         "placement groups that are moving at this moment can make it too high, because they are listed twice."
     ]
     if likely_bytes > (1 + NEGLIGIBLE_RATIO) * raw_bytes:
-        likely = size(likely_bytes * scheme.data_share_ratio)
+        likely = format_decimal_size(likely_bytes * scheme.data_share_ratio)
         sentences.append(f"If no copy has been rebuilt yet, the amount is about {likely}.")
     sentences.append("State the real amount, which `ceph df` lists as STORED, with --data.")
     return DataAmount(sentences=tuple(sentences), is_lower_bound=True)
@@ -195,7 +205,7 @@ def _describe_shortfalls(domains: Sequence[_Domain], piece_bytes: float) -> str:
         f"{format_quantity(round(1 - domain.kept_bytes / piece_bytes, 2), 'ratio')} of the data to {domain.name:.40}"
         for domain in domains
     ]
-    return f"Under this rule, a repair is unfinished. It has yet to copy {some(shortfalls)}."
+    return f"Under this rule, a repair is unfinished. It has yet to copy {format_first_names(shortfalls)}."
 
 
 def _compute_group_shares(weights: Floats, width: int) -> Floats:
@@ -272,7 +282,8 @@ def _distribute(domains: Sequence[_Domain], raw_bytes: float, width: int, result
     for disk in disks:
         disk.groups += round(groups_per_byte * disk.incoming)
     result.assumed.append(
-        f"The {size(raw_bytes - kept_bytes)} that are still to be copied are added to the listed fills of the OSDs."
+        f"The {format_decimal_size(raw_bytes - kept_bytes)} that are still to be copied are added to the "
+        "listed fills of the OSDs."
     )
 
 

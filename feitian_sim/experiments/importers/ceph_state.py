@@ -16,7 +16,7 @@ from feitian_sim.experiments.importers.ceph_layout import Disk
 from feitian_sim.experiments.importers.ceph_usage import read_count
 from feitian_sim.experiments.importers.crush_rule import Location
 from feitian_sim.experiments.importers.dump import Field
-from feitian_sim.experiments.importers.layout import MAX_FILL, safe_name, some
+from feitian_sim.experiments.importers.layout import MAX_FILL, format_first_names, sanitize_name
 from feitian_sim.experiments.importers.present import DataAmount, OtherDisks, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
@@ -88,7 +88,7 @@ def describe_state(
     out = [disk for disk in own if not disk.reweight]
     details = []
     if hosts := _list_down_hosts(disks, covered):
-        details.append(f"Hosts on which all disks of this import are down: {some(hosts)}.")
+        details.append(f"Hosts on which all disks of this import are down: {format_first_names(hosts)}.")
     groups = None if pool is None else _count_groups(pool)
     if groups is None:
         details.append("The dump does not list the states of placement groups, such as degraded or unreadable.")
@@ -144,7 +144,10 @@ def _describe_disks(disks: Sequence[Disk]) -> str:
     classes = sorted({disk.device_class for disk in disks})
     if classes == [NO_CLASS]:
         return f"{pluralize(len(disks), 'disk')} without a class"
-    return f"{pluralize(len(disks), 'disk')} of class {some(classes) if len(classes) > 5 else join_words(classes)}"
+    return (
+        f"{pluralize(len(disks), 'disk')} of class "
+        f"{format_first_names(classes) if len(classes) > 5 else join_words(classes)}"
+    )
 
 
 def _describe_absent(disks: Sequence[Disk]) -> str:
@@ -154,9 +157,9 @@ def _describe_absent(disks: Sequence[Disk]) -> str:
     if not down_names and not out_names:
         return "no disk is down or marked out"
     if down_names == out_names:
-        return f"{describe_count(len(down_names), 'disk', 'down and marked out')} ({some(down_names)})"
+        return f"{describe_count(len(down_names), 'disk', 'down and marked out')} ({format_first_names(down_names)})"
     return ", and ".join(
-        describe_count(len(names), "disk", state) + (f" ({some(names)})" if names else "")
+        describe_count(len(names), "disk", state) + (f" ({format_first_names(names)})" if names else "")
         for state, names in (("down", down_names), ("marked out", out_names))
     )
 
@@ -173,13 +176,13 @@ def _count_groups(pool: ChosenPool) -> _Groups | None:
     states: Counter[str] = Counter()
     try:
         # Before Luminous, a report lists each group.
-        for group in report["pgmap"]["pg_stats"].items(optional=True):
-            if group["pgid"].text().startswith(f"{pool.id}."):
-                states[group["state"].text()] += 1
-        is_of_pool = bool(states) or len(report["osdmap"]["pools"].items()) == 1
+        for group in report["pgmap"]["pg_stats"].list_items(optional=True):
+            if group["pgid"].read_string().startswith(f"{pool.id}."):
+                states[group["state"].read_string()] += 1
+        is_of_pool = bool(states) or len(report["osdmap"]["pools"].list_items()) == 1
         if not states:
-            for entry in (report["num_pg_by_state"] or report["pgmap"]["num_pg_by_state"]).items(optional=True):
-                states[(entry["state"] or entry["name"]).text()] += entry["num"].whole()
+            for entry in (report["num_pg_by_state"] or report["pgmap"]["num_pg_by_state"]).list_items(optional=True):
+                states[(entry["state"] or entry["name"]).read_string()] += entry["num"].read_integer()
     except ScenarioError:
         return None
     if not states.total():
@@ -224,8 +227,8 @@ def _list_group_clauses(*, unreadable: int, degraded: int) -> list[str]:
 
 def _count_objects(pool: ChosenPool) -> _Objects:
     with suppress(ScenarioError):
-        for entry in (pool.report["pool_stats"] or pool.report["pgmap"]["pool_stats"]).items(optional=True):
-            if entry["poolid"].whole() == pool.id:
+        for entry in (pool.report["pool_stats"] or pool.report["pgmap"]["pool_stats"]).list_items(optional=True):
+            if entry["poolid"].read_integer() == pool.id:
                 totals = entry["stat_sum"]
                 copies = read_count(totals["num_object_copies"]) or read_count(totals["num_objects"]) * pool.scheme.width
                 return _Objects(
@@ -274,7 +277,7 @@ def list_disks_of_pools(
             OtherDisks(
                 description=f"{description} (pool {name:.60})",
                 fill_ratio=_compute_fill(members, healed_bytes),
-                options=(*options, "-o", f"{safe_name(stem)}.yaml"),
+                options=(*options, "-o", f"{sanitize_name(stem)}.yaml"),
             )
         )
     return found
@@ -292,7 +295,7 @@ def list_disks_of_roots(others: Mapping[int, Disk], roots: Mapping[str, Mapping[
             }
             # For a class, the import of a tree takes the root with the most capacity.
             is_reachable = max(capacities, key=capacities.__getitem__) == root
-            options = ("--device-class", device_class, "-o", f"{safe_name(device_class)}.yaml")
+            options = ("--device-class", device_class, "-o", f"{sanitize_name(device_class)}.yaml")
             found.append(
                 OtherDisks(
                     description=f"{_describe_disks(list(own.values()))} (root {root:.60})",

@@ -35,23 +35,23 @@ class PoolSize(NamedTuple):
 
 def read_count(field: Field) -> float:
     """Return a counter of Ceph, which can be negative or absent."""
-    return max(0.0, field.number(0, least=-math.inf))
+    return max(0.0, field.read_number(0, least=-math.inf))
 
 
 def count_data_pieces(pool: Field, profiles: Field) -> int:
     """Return the pieces of a group that hold data: 1 for replicas. Raises ScenarioError."""
-    if pool["type"].whole() != ERASURE_CODED:
+    if pool["type"].read_integer() != ERASURE_CODED:
         return 1
-    profile = profiles[pool["erasure_code_profile"].text()]
-    return profile["mapping"].text("").count("D") or profile["k"].whole(least=1)
+    profile = profiles[pool["erasure_code_profile"].read_string()]
+    return profile["mapping"].read_string("").count("D") or profile["k"].read_integer(least=1)
 
 
 def read_pool_size(pool: Field, stats: Field, profiles: Field) -> PoolSize:
     """Read the entry ``stats`` of a pool, which may be absent. Raises ScenarioError."""
     totals = stats["stat_sum"]
-    copies = read_count(totals["num_object_copies"]) or read_count(totals["num_objects"]) * pool["size"].whole()
+    copies = read_count(totals["num_object_copies"]) or read_count(totals["num_objects"]) * pool["size"].read_integer()
     # Each object that can still be read has one copy, or its data pieces.
-    data_ratio = min(1.0, count_data_pieces(pool, profiles) / pool["size"].whole())
+    data_ratio = min(1.0, count_data_pieces(pool, profiles) / pool["size"].read_integer())
     missing_ratio = min(1 - data_ratio, read_count(totals["num_objects_degraded"]) / max(1.0, copies))
     nominal_bytes = read_count(totals["num_bytes"]) / data_ratio
     allocated_bytes = read_count(stats["store_stats"]["allocated"])

@@ -31,7 +31,7 @@ class Take:
     choices: list[tuple[str, int]] = field(default_factory=list)
     pieces: int = 0
 
-    def max_pieces(self, kind: str, order: Sequence[str]) -> int:
+    def compute_max_pieces(self, kind: str, order: Sequence[str]) -> int:
         """Return the most pieces in one bucket of the type ``kind``; ``order`` has the types, outermost first."""
         inside = order[order.index(kind) + 1 :]
         return min(self.pieces, math.prod(count for chosen, count in self.choices if chosen in inside or chosen == "osd"))
@@ -42,18 +42,18 @@ class Take:
         return f"take {self.bucket}" + (f" class {self.device_class}" if self.device_class else "") + steps
 
 
-def takes_of(rule: Field, width: int, buckets: Mapping[int, str]) -> list[Take]:
+def parse_takes(rule: Field, width: int, buckets: Mapping[int, str]) -> list[Take]:
     """Return the parts of a rule that place any of ``width`` pieces, given bucket names by id. Raises ScenarioError."""
     takes: list[Take] = []
-    for step in rule["steps"].items():
-        op = step["op"].text()
+    for step in rule["steps"].list_items():
+        op = step["op"].read_string()
         if op == "take":
-            name = buckets.get(step["item"].whole(least=-math.inf)) or step["item_name"].text()
+            name = buckets.get(step["item"].read_integer(least=-math.inf)) or step["item_name"].read_string()
             bucket, _, device_class = name.partition("~")
             takes.append(Take(bucket, device_class))
         elif op in _CHOICES and takes:
-            count = step["num"].whole(least=-math.inf)
-            takes[-1].choices.append((step["type"].text(), count if count > 0 else max(0, width + count)))
+            count = step["num"].read_integer(least=-math.inf)
+            takes[-1].choices.append((step["type"].read_string(), count if count > 0 else max(0, width + count)))
         elif op == "emit" and takes:
             left = width - sum(take.pieces for take in takes[:-1])
             takes[-1].pieces = min(left, math.prod(count for _, count in takes[-1].choices))
@@ -64,7 +64,7 @@ def takes_of(rule: Field, width: int, buckets: Mapping[int, str]) -> list[Take]:
     return [take for take in takes if take.pieces]
 
 
-def type_order(locations: Sequence[Location]) -> list[str]:
+def order_bucket_types(locations: Sequence[Location]) -> list[str]:
     """Return the bucket types of these locations, outermost first."""
     order: list[str] = []
     for kinds in sorted(dict.fromkeys(map(tuple, locations)), key=len, reverse=True):
@@ -84,10 +84,10 @@ def limit(kind: str, takes: Sequence[Take], locations: Sequence[Location], order
         if kind in location:
             reached = {index for index, take in enumerate(takes) if take.bucket in location.values()}
             reaching.setdefault(location[kind], set()).update(reached)
-    return max(sum(takes[index].max_pieces(kind, order) for index in indexes) for indexes in reaching.values())
+    return max(sum(takes[index].compute_max_pieces(kind, order) for index in indexes) for indexes in reaching.values())
 
 
-def levels(above_host: Sequence[str], limited: Sequence[str]) -> tuple[str, str]:
+def choose_zone_and_rack_types(above_host: Sequence[str], limited: Sequence[str]) -> tuple[str, str]:
     """Return the bucket types that become zones and racks; empty for none.
 
     ``above_host``: the types that divide the cluster, outermost first. ``limited``: those that the rule spreads over,

@@ -64,7 +64,7 @@ def fit(preset: DiskConfig, runs: Sequence[Measurement]) -> tuple[DiskConfig, li
 
 def _fit_depths(disk: DiskConfig, reads: Mapping[int, Measurement]) -> dict[str, Any]:
     """Return a gain for each measured depth, if a single gain misses one of them."""
-    if 1 not in reads or len(reads) < 3 or abs(_errors(disk, list(reads.values()))[::2]).max() < 0.03:
+    if 1 not in reads or len(reads) < 3 or abs(_compute_errors(disk, list(reads.values()))[::2]).max() < 0.03:
         return {}
     seeks_s = {depth: max(1e-9, 1 / run.iops - 8 * run.sizes[0] / disk.read_bandwidth) for depth, run in reads.items()}
     gains = [(depth, round(min(1024.0, max(1.0, seeks_s[1] / seek_s)), 3)) for depth, seek_s in seeks_s.items()]
@@ -92,13 +92,13 @@ def _fit_reordering(disk: DiskConfig, reads: Mapping[int, Measurement]) -> dict[
     return {"reordering": round(float(np.clip(excess / max_excess, 0, 1)), 2)}
 
 
-def _errors(disk: DiskConfig, runs: Sequence[Measurement]) -> Floats:
+def _compute_errors(disk: DiskConfig, runs: Sequence[Measurement]) -> Floats:
     """Return the logarithmic errors in the rate and the latency of each run, by the cost model of the disk queue."""
     errors = []
     for run in runs:
         busy = sum(8 * run.rates[side] * run.sizes[side] / getattr(disk, name) for side, name in enumerate(BANDWIDTHS))
         if run.is_random:
-            busy += run.iops * disk.positioning_ns(run.depth) / SECOND
+            busy += run.iops * disk.compute_positioning_ns(run.depth) / SECOND
         errors += [busy, busy * run.depth / (run.iops * run.latency_s)]
     return np.asarray(np.log(errors), dtype=np.float64)
 
@@ -107,13 +107,15 @@ def _with(disk: DiskConfig, names: Sequence[str], logarithms: Floats) -> DiskCon
     return disk.model_copy(update=dict(zip(names, np.exp(logarithms).tolist(), strict=True)))
 
 
-def _slopes(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) -> Floats:
+def _compute_jacobian(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) -> Floats:
     """Return the derivatives of the errors by the logarithms of the parameters; shape (errors, parameters).
 
     The step is wide, because positioning times are whole nanoseconds and have a kink where the depth equals the gain.
     """
     at, step = np.log([getattr(disk, name) for name in names]), 0.02
-    pairs = ([_errors(_with(disk, names, at + sign * row), runs) for sign in (1, -1)] for row in step * np.eye(len(at)))
+    pairs = (
+        [_compute_errors(_with(disk, names, at + sign * row), runs) for sign in (1, -1)] for row in step * np.eye(len(at))
+    )
     return np.array([(above - below) / (2 * step) for above, below in pairs]).T
 
 
@@ -124,14 +126,15 @@ def _solve(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) 
     # A gain above every measured depth has no slope, so a second search starts below them.
     starts = prior, np.where([name == "queue_gain" for name in names], 0.1, prior)
 
-    def errors(x: Floats) -> Floats:
-        return np.concatenate([_errors(_with(disk, names, x), runs), pull * (x - prior)])
+    def compute_residuals(x: Floats) -> Floats:
+        return np.concatenate([_compute_errors(_with(disk, names, x), runs), pull * (x - prior)])
 
-    def slopes(x: Floats) -> Floats:
-        return np.concatenate([_slopes(_with(disk, names, x), names, runs), pull * np.eye(len(x))])
+    def compute_jacobian(x: Floats) -> Floats:
+        return np.concatenate([_compute_jacobian(_with(disk, names, x), names, runs), pull * np.eye(len(x))])
 
     solutions = [
-        least_squares(errors, start, slopes, bounds=(low, high), loss="soft_l1", f_scale=0.1) for start in starts
+        least_squares(compute_residuals, start, compute_jacobian, bounds=(low, high), loss="soft_l1", f_scale=0.1)
+        for start in starts
     ]
     return _with(disk, names, min(solutions, key=lambda solution: solution.cost).x)
 
@@ -139,12 +142,14 @@ def _solve(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) 
 def _list_determined_parameters(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) -> list[str]:
     """Return the parameters that the runs tell apart, by QR with pivoting. Where only one depth is known, seek wins."""
     best = _solve(disk, names, runs)
-    slopes = _slopes(best, names, runs) * [0.5 if name == "queue_gain" else 1 for name in names]
+    slopes = _compute_jacobian(best, names, runs) * [0.5 if name == "queue_gain" else 1 for name in names]
     triangle, order = qr(slopes, mode="r", pivoting=True)
     chosen = [names[index] for index in sorted(order[: np.count_nonzero(abs(np.diag(triangle)) > _MIN_SENSITIVITY)])]
     # A gain that reaches the deepest queue has no slope either, although the runs may refute the preset's.
     reduced = _solve(disk, chosen, runs) if chosen else disk
-    return list(names) if (abs(_errors(reduced, runs)) - abs(_errors(best, runs))).max() > 0.03 else chosen
+    return (
+        list(names) if (abs(_compute_errors(reduced, runs)) - abs(_compute_errors(best, runs))).max() > 0.03 else chosen
+    )
 
 
 def simulate(config: DiskConfig, run: Measurement) -> tuple[float, Floats]:

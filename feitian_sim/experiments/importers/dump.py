@@ -75,7 +75,7 @@ class Field:
         value = self.value.get(key) if isinstance(self.value, dict) else None
         return Field(value, self.file, f"{self.name}.{key}" if self.name else key)
 
-    def items(self, *, optional: bool = False) -> list[Field]:
+    def list_items(self, *, optional: bool = False) -> list[Field]:
         """Return the elements of this list; none if it is ``optional`` and missing."""
         if optional and not self:
             return []
@@ -86,17 +86,17 @@ class Field:
     def index_by(self, key: str) -> dict[int, Field]:
         """Return the objects of this list, if any, by the whole number ``key``. Those without one are left out."""
         entries = {}
-        for entry in self.items(optional=True):
+        for entry in self.list_items(optional=True):
             with suppress(ScenarioError):
-                entries[entry[key].whole()] = entry
+                entries[entry[key].read_integer()] = entry
         return entries
 
-    def text(self, default: str | None = None) -> str:
+    def read_string(self, default: str | None = None) -> str:
         """Return this string."""
         value = self.value if self else default
         return value if isinstance(value, str) else self.raise_expected("a string")
 
-    def number(self, default: float | None = None, *, least: float = 0) -> float:
+    def read_number(self, default: float | None = None, *, least: float = 0) -> float:
         """Return this finite number, which may be written as a string and must be at least ``least``."""
         value = self.value if self else default
         try:
@@ -107,9 +107,9 @@ class Field:
             self.raise_expected("a number" if math.isinf(least) else f"a number of at least {least:g}")
         return number
 
-    def whole(self, default: int | None = None, *, least: float = 0) -> int:
-        """The same as :meth:`number`, for an integer."""
-        number = self.number(default, least=least)
+    def read_integer(self, default: int | None = None, *, least: float = 0) -> int:
+        """The same as :meth:`read_number`, for an integer."""
+        number = self.read_number(default, least=least)
         return int(number) if number.is_integer() else self.raise_expected("a whole number")
 
     def raise_expected(self, what: str) -> NoReturn:

@@ -52,7 +52,7 @@ def import_fio(paths: Sequence[Path], preset: str | None = None) -> FittedDisk:
         imported.ignored += ignored
     if not runs:
         raise ScenarioError("no job can be used: " + "; ".join(imported.ignored))
-    left_out = {run: reason for run in runs if (reason := _not_fitted(run, runs))}
+    left_out = {run: reason for run in runs if (reason := _explain_exclusion(run, runs))}
     used = [run for run in runs if run not in left_out]
     imported.read += [f"{run.source}: {run.label}: {run.iops:,.1f} IOPS, {run.latency_s * 1e3:.4g} ms" for run in used]
     imported.ignored += [f"{run.source}, in the fit: {reason}" for run, reason in left_out.items()]
@@ -61,13 +61,13 @@ def import_fio(paths: Sequence[Path], preset: str | None = None) -> FittedDisk:
         kind = "a hard" if DISKS[preset].half_duplex else "a solid-state"
         imported.assumed.append(f"{kind} disk, judging by its speed; --preset chooses another model")
     disk = _describe(imported, *fit(DISKS[preset], used), preset)
-    imported.scenario = _scenario(disk)
+    imported.scenario = _build_scenario(disk)
     imported.assumed.append("everything but the disk: the cluster, its data, the load and the fault are an example")
     comparison, warnings = _compare(DiskConfig.model_validate(disk), runs, used)
     return FittedDisk(imported, comparison, warnings)
 
 
-def _not_fitted(run: Measurement, runs: Sequence[Measurement]) -> str | None:
+def _explain_exclusion(run: Measurement, runs: Sequence[Measurement]) -> str | None:
     """Return why better measurements replace this one in the fit, if they do."""
     if not run.is_direct and any(other.is_direct for other in runs):
         return "it is buffered"
@@ -162,7 +162,7 @@ def _compare(disk: DiskConfig, runs: Sequence[Measurement], used: Sequence[Measu
     return [f"The simulated disk reproduces {close} of {len(runs)} measurements within 10 %.", *lines], warnings
 
 
-def _scenario(disk: dict[str, Any]) -> dict[str, Any]:
+def _build_scenario(disk: dict[str, Any]) -> dict[str, Any]:
     return {
         "name": "fitted-disk",
         "question": "With these disks, how long do small reads take while a lost machine is repaired?",

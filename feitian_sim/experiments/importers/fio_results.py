@@ -54,17 +54,17 @@ def read_results(path: Path) -> tuple[list[Measurement], list[str]]:
     if not document["jobs"].value:
         document["jobs"].raise_expected(f"a list of jobs, as in the output of {_COMMAND}")
     groups: dict[int, list[_Job]] = {}
-    for number, entry in enumerate(document["jobs"].items()):
-        if entry["error"].whole(0):
+    for number, entry in enumerate(document["jobs"].list_items()):
+        if entry["error"].read_integer(0):
             entry["error"].fail(f"the job failed with error {entry['error'].value}: repeat the measurement")
-        groups.setdefault(entry["groupid"].whole(number), []).append(_Job(entry, document["global options"]))
+        groups.setdefault(entry["groupid"].read_integer(number), []).append(_Job(entry, document["global options"]))
     found, ignored = [], []
     for jobs in groups.values():
-        source = f"{path.name}, job {jobs[0].entry['jobname'].text('0')}"
-        if reason := _unusable(jobs):
+        source = f"{path.name}, job {jobs[0].entry['jobname'].read_string('0')}"
+        if reason := _explain_unusable(jobs):
             ignored.append(f"{source}: {reason}")
         else:
-            found.append(_measurement(source, jobs))
+            found.append(_build_measurement(source, jobs))
     return found, ignored
 
 
@@ -73,50 +73,54 @@ class _Job:
     entry: Field
     global_options: Field
 
-    def option(self, *names: str) -> Field:
+    def get_option(self, *names: str) -> Field:
         """Return the job's or else the global option with one of these synonymous names."""
         fields = [options[name] for options in (self.entry["job options"], self.global_options) for name in names]
         return next(filter(None, fields), fields[0])
 
     @property
     def pattern(self) -> str:
-        option = self.option("rw", "readwrite")
-        pattern = option.text("read" if self.entry["job options"] or self.global_options else None).partition(":")[0]
+        option = self.get_option("rw", "readwrite")
+        pattern = option.read_string("read" if self.entry["job options"] or self.global_options else None).partition(":")[
+            0
+        ]
         return pattern if pattern in _PATTERNS + _TRIMS else option.raise_expected(f"one of {', '.join(_PATTERNS)}")
 
     @property
     def is_direct(self) -> bool:
         # An option without a value is true.
-        return self.option("direct").value in ("1", "", 1) or self.option("buffered").value in ("0", 0)
+        return self.get_option("direct").value in ("1", "", 1) or self.get_option("buffered").value in ("0", 0)
 
-    def size_bytes(self, result: Field, iops: float) -> int:
+    def compute_request_bytes(self, result: Field, iops: float) -> int:
         """Return ``bs``; if it varies or disagrees with the throughput, the mean size of the requests."""
-        option = self.option("bs", "blocksize")
+        option = self.get_option("bs", "blocksize")
         match = re.fullmatch(r"([1-9]\d{0,9})(?:([kmg])i?)?b?", str(option.value or "4k").lower())
         stated = int(match[1]) << 10 * " kmg".index(match[2] or " ") if match else 0
         if stated and not result["bw"]:
             return stated
-        mean = result["bw"].number(least=1) * 1024 / iops
+        mean = result["bw"].read_number(least=1) * 1024 / iops
         return stated if abs(mean - stated) < 0.1 * stated else max(1, round(mean))
 
 
-def _unusable(jobs: list[_Job]) -> str | None:
+def _explain_unusable(jobs: list[_Job]) -> str | None:
     if any(job.pattern in _TRIMS for job in jobs):
         return "the disk model has no trim"
     for name in _PAUSES:
-        if any(job.option(name).value not in (None, "0", 0, "none") for job in jobs):
+        if any(job.get_option(name).value not in (None, "0", 0, "none") for job in jobs):
             return f"with {name}, its rate is not that of the disk's reads and writes"
     if len({job.pattern.startswith("rand") for job in jobs}) > 1:
         return "random and sequential jobs ran at the same time; separate them with stonewall"
-    devices = {name for job in jobs for name in job.option("filename").text("").split(":") if name.startswith("/dev/")}
+    devices = {
+        name for job in jobs for name in job.get_option("filename").read_string("").split(":") if name.startswith("/dev/")
+    }
     return "it ran on several devices at the same time; measure one disk" if len(devices) > 1 else None
 
 
-def _latency_s(result: Field) -> float:
+def _read_latency_s(result: Field) -> float:
     """Return the mean latency. fio 3 reports nanoseconds, and earlier versions microseconds."""
     for name, per_s in (("lat_ns", 1e9), ("lat", 1e6), ("clat_ns", 1e9), ("clat", 1e6)):
-        if result[name] and result[name]["mean"].number():
-            return result[name]["mean"].number(least=1e-3) / per_s
+        if result[name] and result[name]["mean"].read_number():
+            return result[name]["mean"].read_number(least=1e-3) / per_s
     return result["lat_ns"]["mean"].raise_expected("a latency above 0")
 
 
@@ -125,36 +129,36 @@ def _read_percentiles(result: Field) -> tuple[tuple[float, float], ...]:
     for name, per_s in (("lat_ns", 1e9), ("clat_ns", 1e9), ("clat", 1e6)):
         table = result[name]["percentile"]
         if isinstance(table.value, dict) and result[name]["mean"]:
-            submission_s = max(0.0, _latency_s(result) - result[name]["mean"].number() / per_s)
-            ranks = [rank for rank in table.value if re.fullmatch(r"\d\d?(\.\d*)?", rank) and table[rank].number()]
-            points = sorted({float(rank): table[rank].number() / per_s + submission_s for rank in ranks}.items())
+            submission_s = max(0.0, _read_latency_s(result) - result[name]["mean"].read_number() / per_s)
+            ranks = [rank for rank in table.value if re.fullmatch(r"\d\d?(\.\d*)?", rank) and table[rank].read_number()]
+            points = sorted({float(rank): table[rank].read_number() / per_s + submission_s for rank in ranks}.items())
             if any(low[1] > high[1] for low, high in pairwise(points)):
                 table.raise_expected("latencies that rise with the percentile")
             return tuple(points)
     return ()
 
 
-def _measurement(source: str, jobs: list[_Job]) -> Measurement:
+def _build_measurement(source: str, jobs: list[_Job]) -> Measurement:
     rates, throughputs, outstanding = [0.0, 0.0], [0.0, 0.0], 0.0
     for job in jobs:
         for side, name in enumerate(("read", "write")):
             result = job.entry[name]
-            if (result or job.pattern.endswith(name)) and result["iops"].number():
-                iops = result["iops"].number(least=0.01)
+            if (result or job.pattern.endswith(name)) and result["iops"].read_number():
+                iops = result["iops"].read_number(least=0.01)
                 rates[side] += iops
-                throughputs[side] += iops * job.size_bytes(result, iops)
-                outstanding += iops * _latency_s(result)
+                throughputs[side] += iops * job.compute_request_bytes(result, iops)
+                outstanding += iops * _read_latency_s(result)
     first = jobs[0]
     if not any(rates):
         first.entry["write" if first.pattern.endswith("write") else "read"]["iops"].raise_expected("a number above 0")
     # With group_reporting one entry stands for all copies of a job; without it, each copy has its own.
-    copies = first.option("numjobs").whole(1, least=1) if len(jobs) == 1 else 1
-    depth = copies * sum(job.option("iodepth").whole(1, least=1) for job in jobs)
+    copies = first.get_option("numjobs").read_integer(1, least=1) if len(jobs) == 1 else 1
+    depth = copies * sum(job.get_option("iodepth").read_integer(1, least=1) for job in jobs)
     # Little's law gives the depth that was reached: a synchronous engine, such as psync, ignores iodepth.
     if not 0.75 * depth <= outstanding <= 1.25 * depth:
         depth = max(1, round(outstanding))
     if depth > _MAX_DEPTH:
-        first.option("iodepth").fail(f"{depth} requests were outstanding; measure with at most {_MAX_DEPTH}")
+        first.get_option("iodepth").fail(f"{depth} requests were outstanding; measure with at most {_MAX_DEPTH}")
     read_bytes, write_bytes = (round(total / rate) if rate else 0 for total, rate in zip(throughputs, rates, strict=True))
     return Measurement(
         source,

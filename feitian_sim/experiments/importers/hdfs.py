@@ -16,12 +16,12 @@ from feitian_sim.experiments.importers.layout import (
     Host,
     Shortage,
     Usage,
+    build_storage_scenario,
     describe_assumed_rule,
     describe_one_piece_each,
     describe_shared_replicas,
-    size,
-    some,
-    storage_scenario,
+    format_decimal_size,
+    format_first_names,
 )
 from feitian_sim.experiments.importers.present import NEGLIGIBLE_RATIO, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
@@ -68,9 +68,9 @@ class _Block:
     def __getitem__(self, key: str) -> Field:
         return Field(self.values.get(key), self.file, f"{self.label}: {key}")
 
-    def bytes(self, key: str) -> int:
-        found = re.fullmatch(r"(\d{1,19})(?: ?\(.*\))?", self[key].text() if self[key] else "")
-        return int(found[1]) if found else self[key].raise_expected("a number of bytes")
+    def read_size_bytes(self, key: str) -> int:
+        match = re.fullmatch(r"(\d{1,19})(?: ?\(.*\))?", self[key].read_string() if self[key] else "")
+        return int(match[1]) if match else self[key].raise_expected("a number of bytes")
 
     @property
     def name(self) -> str:
@@ -80,22 +80,22 @@ class _Block:
     @property
     def place(self) -> tuple[str, str]:
         """The zone, which is empty if the path of the rack has one part, and the rack."""
-        zone, _, rack = self["Rack"].text(_DEFAULT_RACK).strip("/").partition("/")
+        zone, _, rack = self["Rack"].read_string(_DEFAULT_RACK).strip("/").partition("/")
         return (zone, rack.replace("/", "-")) if rack else ("", zone)
 
     def find_domain(self, kind: str) -> str:
         """Return a name for its host, rack or zone that no other has."""
         if kind == "host":
             return f"{self.name} ({self.values['Name'].split(' (')[0]})"
-        return self["Rack"].text(_DEFAULT_RACK) if kind == "rack" else self.place[0]
+        return self["Rack"].read_string(_DEFAULT_RACK) if kind == "rack" else self.place[0]
 
     @property
     def available_bytes(self) -> int:
         """The space that HDFS uses or could use."""
-        capacity_bytes = self.bytes("Configured Capacity")
+        capacity_bytes = self.read_size_bytes("Configured Capacity")
         if self["DFS Remaining"]:
-            return max(1, min(capacity_bytes, self.bytes("DFS Used") + self.bytes("DFS Remaining")))
-        return max(1, capacity_bytes - (self.bytes("Non DFS Used") if self["Non DFS Used"] else 0))
+            return max(1, min(capacity_bytes, self.read_size_bytes("DFS Used") + self.read_size_bytes("DFS Remaining")))
+        return max(1, capacity_bytes - (self.read_size_bytes("Non DFS Used") if self["Non DFS Used"] else 0))
 
     @property
     def state(self) -> str:
@@ -103,8 +103,8 @@ class _Block:
         if state.value not in _STATES:
             state.raise_expected(f"one of {', '.join(_STATES)}")
         if state.value != "Normal":
-            return state.text().lower()
-        return "dead" if self.section == "dead" or not self.bytes("Configured Capacity") else ""
+            return state.read_string().lower()
+        return "dead" if self.section == "dead" or not self.read_size_bytes("Configured Capacity") else ""
 
     @property
     def is_dead(self) -> bool:
@@ -144,9 +144,12 @@ def import_hdfs(
     nodes: dict[str, _Block] = {}
     summaries = []
     for path in paths:
-        summary, *blocks = _blocks(path)
+        summary, *blocks = _read_blocks(path)
         summaries.append(summary)
-        result.read.append(f"The summary gives a configured capacity of {size(summary.bytes('Configured Capacity'))}.")
+        result.read.append(
+            "The summary gives a configured capacity of "
+            f"{format_decimal_size(summary.read_size_bytes('Configured Capacity'))}."
+        )
         for block in blocks:
             nodes.setdefault(block.values["Name"].split(" (")[0], block)
     states: dict[str, list[_Block]] = {}
@@ -161,29 +164,37 @@ def import_hdfs(
     kept_count = len(live) + len(restored)
     result.coverage = f"The import covers all disks of {kept_count:,} of the {len(nodes):,} datanodes in the dump."
     if left_out:
-        result.coverage += f" Left out: {some(f'{len(group):,} ({state})' for state, group in left_out.items())}."
+        result.coverage += (
+            f" Left out: {format_first_names(f'{len(group):,} ({state})' for state, group in left_out.items())}."
+        )
     for state, group in left_out.items():
-        total = size(sum(node.bytes("Configured Capacity") for node in group))
-        result.ignored.append(f"Datanodes in the state '{state}', with {total}: {some(node.name for node in group)}.")
-    if other := sum(node.bytes("Configured Capacity") - node.available_bytes for node in live):
-        result.read.append(f"Non DFS Used and reserved space, {size(other)}: the disks are smaller by that.")
+        total = format_decimal_size(sum(node.read_size_bytes("Configured Capacity") for node in group))
+        result.ignored.append(
+            f"Datanodes in the state '{state}', with {total}: {format_first_names(node.name for node in group)}."
+        )
+    if other := sum(node.read_size_bytes("Configured Capacity") - node.available_bytes for node in live):
+        result.read.append(
+            f"Non DFS Used and reserved space, {format_decimal_size(other)}: the disks are smaller by that."
+        )
     result.ignored.append("The redundancy of single files, storage types, upgrade domains and caches.")
     # Since Hadoop 3.1.
-    replicas = sum(node["Num of Blocks"].whole(0) for node in live)
+    replicas = sum(node["Num of Blocks"].read_integer(0) for node in live)
     usage = Usage(
-        -(-sum(node.bytes("DFS Used") for node in live if node["Num of Blocks"]) // replicas) if replicas else 0
+        -(-sum(node.read_size_bytes("DFS Used") for node in live if node["Num of Blocks"]) // replicas) if replicas else 0
     )
-    racked = any(node["Rack"].text(_DEFAULT_RACK) != _DEFAULT_RACK for node in live)
+    racked = any(node["Rack"].read_string(_DEFAULT_RACK) != _DEFAULT_RACK for node in live)
 
     def create_host(node: _Block, used_bytes: int) -> Host:
         # A dead node may be listed without a capacity.
-        sized = node if node.bytes("Configured Capacity") else max(live, key=lambda other: other.available_bytes)
-        count = disks or min(12, max(1, round(sized.bytes("Configured Capacity") / 4e12)))
-        available_bytes = sized.bytes("Configured Capacity") if sized.state else sized.available_bytes
+        sized = (
+            node if node.read_size_bytes("Configured Capacity") else max(live, key=lambda other: other.available_bytes)
+        )
+        count = disks or min(12, max(1, round(sized.read_size_bytes("Configured Capacity") / 4e12)))
+        available_bytes = sized.read_size_bytes("Configured Capacity") if sized.state else sized.available_bytes
         zone, rack = node.place
         return Host(node.name, zone, rack if racked else "", count, available_bytes, used_bytes)
 
-    hosts = [create_host(node, node.bytes("DFS Used")) for node in live]
+    hosts = [create_host(node, node.read_size_bytes("DFS Used")) for node in live]
     data = _count_data(result, summaries, list(nodes.values()), usage.object_bytes, scheme)
     hosts = _heal(result, hosts, [create_host(node, 0) for node in restored], data.raw_bytes, scheme)
     if redundancy is None and all(not node.state for node in nodes.values()):
@@ -195,7 +206,8 @@ def import_hdfs(
     if fitting_bytes < (1 - NEGLIGIBLE_RATIO) * data.raw_bytes:
         sentence = (
             f"The data does not fit with full redundancy. The scenario has only {fitting_bytes / data.raw_bytes:.0%} of "
-            f"the {size(data.raw_bytes * scheme.data_share_ratio)}, so its pangu.dataset.bytes is a lower bound."
+            f"the {format_decimal_size(data.raw_bytes * scheme.data_share_ratio)}, so its "
+            "pangu.dataset.bytes is a lower bound."
         )
         data = replace(data, sentences=(*data.sentences, sentence), is_known=False)
     result.present = _describe_state(summaries, list(nodes.values()), data, needs_restoring=bool(restored))
@@ -209,7 +221,7 @@ def import_hdfs(
     result.opening += describe_assumed_rule(rule, has_redundancy=bool(redundancy), has_domain=bool(failure_domain))
     (result.read if redundancy and failure_domain else result.assumed).append(f"All data has one rule: {rule}.")
     placement = "hdfs" if has_racks else "rack-spread"
-    storage_scenario(result, "hdfs", hosts, scheme, placement, spread, usage=usage)
+    build_storage_scenario(result, "hdfs", hosts, scheme, placement, spread, usage=usage)
     pangu = result.scenario["pangu"]
     if "bytes" not in pangu["dataset"]:
         pangu["dataset"]["bytes"] = format_size(round(fitting_bytes * scheme.data_count / scheme.width))
@@ -261,8 +273,10 @@ def _restore_domains(
     )
     # HDFS puts a piece into a rack that has one already, rather than leave it missing.
     result.opening += (shortage.describe(lacks_copies=len(live) < scheme.width),)
-    if unsized := [node.name for node in restored if not node.bytes("Configured Capacity")]:
-        result.assumed.append(f"Restored datanodes without a capacity are as large as the largest: {some(unsized)}.")
+    if unsized := [node.name for node in restored if not node.read_size_bytes("Configured Capacity")]:
+        result.assumed.append(
+            f"Restored datanodes without a capacity are as large as the largest: {format_first_names(unsized)}."
+        )
     return restored
 
 
@@ -277,9 +291,11 @@ def _describe_state(
     for node in nodes:
         names.setdefault("dead" if node.is_dead else node.state, []).append(node.name)
     dead_names = names.get("dead", [])
-    dead = describe_count(len(dead_names), "datanode", "dead") + (f" ({some(dead_names)})" if dead_names else "")
+    dead = describe_count(len(dead_names), "datanode", "dead") + (
+        f" ({format_first_names(dead_names)})" if dead_names else ""
+    )
     details = [
-        f"{describe_count(len(names[state]), 'datanode', phrase)}: {some(names[state])}."
+        f"{describe_count(len(names[state]), 'datanode', phrase)}: {format_first_names(names[state])}."
         for state, phrase in _STATE_PHRASES.items()
         if state in names
     ]
@@ -296,7 +312,7 @@ def _describe_state(
         # The replicas of a node that died long ago have been replaced.
         is_healed = set(names) <= {"", "decommissioned", "dead"}
     if live := [node for node in nodes if not node.state]:
-        fill_ratio = sum(node.bytes("DFS Used") for node in live) / sum(node.available_bytes for node in live)
+        fill_ratio = sum(node.read_size_bytes("DFS Used") for node in live) / sum(node.available_bytes for node in live)
         details.append(f"The datanodes in service are {describe_fill(fill_ratio)} on average.")
     return PresentState(
         subject="the cluster",
@@ -310,7 +326,7 @@ def _describe_state(
 def _sum_counts(summaries: Sequence[_Block], key: str) -> int | None:
     """Return the total of a line of the summaries; None if one lacks the line, or it is damaged."""
     with suppress(ScenarioError):
-        return sum(summary[key].whole() for summary in summaries)
+        return sum(summary[key].read_integer() for summary in summaries)
     return None
 
 
@@ -319,7 +335,7 @@ def _count_short_blocks(summaries: Sequence[_Block]) -> int | None:
     if not all(summary[_UNDER_REPLICATED] for summary in summaries):
         return None
     return sum(
-        max(0, summary[short].whole(0) - summary[lost].whole(0))
+        max(0, summary[short].read_integer(0) - summary[lost].read_integer(0))
         for summary in summaries
         for short, lost in ((_UNDER_REPLICATED, "Missing blocks"), (_LOW_REDUNDANCY, "Missing block groups"))
     )
@@ -334,17 +350,17 @@ def _count_data(
     the summary's count of under-replicated blocks shows what is left, and it does not say how many replicas each lacks.
     """
     members = [node for node in nodes if node.state != "decommissioned"]
-    reporting = [node for node in members if not node.is_dead and node.bytes("Configured Capacity")]
+    reporting = [node for node in members if not node.is_dead and node.read_size_bytes("Configured Capacity")]
     leaving = [node for node in reporting if node.state == "decommission in progress"]
     # HDFS does not replace the replicas of nodes in maintenance, but the scenario does not have these nodes.
     staying = [node for node in reporting if node not in leaving]
-    staying_bytes = sum(node.bytes("DFS Used") for node in staying)
-    leaving_bytes = sum(node.bytes("DFS Used") for node in leaving)
+    staying_bytes = sum(node.read_size_bytes("DFS Used") for node in staying)
+    leaving_bytes = sum(node.read_size_bytes("DFS Used") for node in leaving)
     mean_bytes = staying_bytes / len(staying)
     absent = [node for node in members if node not in reporting]
     short_blocks = _count_short_blocks(summaries)
     if surplus_bytes := min(staying_bytes, block_bytes * (_sum_counts(summaries, "Pending deletion blocks") or 0)):
-        result.read.append(f"Replicas of {size(surplus_bytes)} wait to be deleted, and do not count.")
+        result.read.append(f"Replicas of {format_decimal_size(surplus_bytes)} wait to be deleted, and do not count.")
     stored_bytes = staying_bytes - surplus_bytes
     if short_blocks == 0:
         # The replicas of a node that died long ago have been replaced.
@@ -352,8 +368,8 @@ def _count_data(
         if not (absent or leaving) and len(staying) >= scheme.width:
             return _Data(raw_bytes=stored_bytes)
     # A node has at most one replica or shard of each block.
-    fullest = max(reporting, key=lambda node: node.bytes("DFS Used"))
-    full_bytes = scheme.width * fullest.bytes("DFS Used")
+    fullest = max(reporting, key=lambda node: node.read_size_bytes("DFS Used"))
+    full_bytes = scheme.width * fullest.read_size_bytes("DFS Used")
     if len(members) == scheme.width:
         if full_bytes <= (1 + NEGLIGIBLE_RATIO) * stored_bytes:
             return _Data(raw_bytes=stored_bytes)
@@ -363,11 +379,11 @@ def _count_data(
     counted_bytes = (short_blocks or 0) * block_bytes
     if counted_bytes:
         result.assumed.append(
-            f"Each of {short_blocks:,} under-replicated blocks lacks one replica of {size(block_bytes)}."
+            f"Each of {short_blocks:,} under-replicated blocks lacks one replica of {format_decimal_size(block_bytes)}."
         )
     min_bytes = max(stored_bytes + counted_bytes, full_bytes - scheme.width * surplus_bytes)
     # The estimate if nothing has been copied from the nodes that are absent or leaving.
-    absent_bytes = sum(node.bytes("DFS Used") or mean_bytes for node in absent)
+    absent_bytes = sum(node.read_size_bytes("DFS Used") or mean_bytes for node in absent)
     if short_blocks:
         short_bytes = short_blocks * max(1, scheme.width - scheme.data_count) * (block_bytes or _BLOCK_BYTES)
         absent_bytes = min(absent_bytes, short_bytes) if absent or leaving else short_bytes
@@ -378,19 +394,23 @@ def _count_data(
         uncopied_bytes = min(leaving_bytes, short_blocks * _BLOCK_BYTES) if short_blocks else leaving_bytes
         raw_bytes = max(min_bytes, stored_bytes + uncopied_bytes)
         sentence = (
-            f"The amount of data, {size(raw_bytes * scheme.data_share_ratio)}, is an estimate: the datanodes that are "
-            f"being decommissioned count with {size(uncopied_bytes)} of their listed {size(leaving_bytes)}, but the "
+            f"The amount of data, {format_decimal_size(raw_bytes * scheme.data_share_ratio)}, is an "
+            "estimate: the datanodes that are "
+            f"being decommissioned count with {format_decimal_size(uncopied_bytes)} of their listed "
+            f"{format_decimal_size(leaving_bytes)}, but the "
             "report does not say how many bytes have been copied. The amount is at least "
-            f"{size(min_bytes * scheme.data_share_ratio)}."
+            f"{format_decimal_size(min_bytes * scheme.data_share_ratio)}."
         )
         return _Data(raw_bytes=raw_bytes, sentences=(sentence, _REMEDY), is_known=False)
     if counted_bytes:
         cause = "it includes one more replica of each under-replicated block, and a block may lack several"
     else:
         cause = "the report does not give the bytes of the missing replicas"
-    sentences = [f"The amount of data, {size(min_bytes * scheme.data_share_ratio)}, is a lower bound: {cause}."]
+    sentences = [
+        f"The amount of data, {format_decimal_size(min_bytes * scheme.data_share_ratio)}, is a lower bound: {cause}."
+    ]
     if max_bytes > (1 + NEGLIGIBLE_RATIO) * min_bytes:
-        sentences.append(f"The amount may be up to about {size(max_bytes * scheme.data_share_ratio)}.")
+        sentences.append(f"The amount may be up to about {format_decimal_size(max_bytes * scheme.data_share_ratio)}.")
     return _Data(raw_bytes=min_bytes, sentences=(*sentences, _REMEDY), is_known=False)
 
 
@@ -406,7 +426,7 @@ def _heal(
     if missing_bytes <= 0:
         return [*(replace(host, used=host.used * (raw_bytes / max(1, used_bytes))) for host in live), *restored]
     result.read.append(
-        f"Replicas of {size(missing_bytes)} are missing or on nodes that are left out. They count as used."
+        f"Replicas of {format_decimal_size(missing_bytes)} are missing or on nodes that are left out. They count as used."
     )
     hosts = [*live, *restored]
     if len(hosts) == scheme.width:
@@ -419,7 +439,7 @@ def _heal(
     return [*live, *filled] if restored else filled
 
 
-def _blocks(path: Path) -> list[_Block]:
+def _read_blocks(path: Path) -> list[_Block]:
     """Return the summary and the datanodes, after checking that all which are announced are there and complete."""
     blocks = [_Block(path, "the summary of `hdfs dfsadmin -report`")]
     announced: dict[str, int] = {}
@@ -435,7 +455,7 @@ def _blocks(path: Path) -> list[_Block]:
             if key == "Name":
                 blocks.append(_Block(path, f"the datanode in line {number}", section))
             blocks[-1].values.setdefault(key, value)
-    blocks[0].bytes("Configured Capacity")
+    blocks[0].read_size_bytes("Configured Capacity")
     if total is None and not section:
         raise ScenarioError(f"{path}: Live datanodes: the section is missing; run the report as the HDFS superuser")
     for block in blocks[1:]:

@@ -17,7 +17,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
 from feitian_sim.experiments.importers.present import PresentState, describe_fill
-from feitian_sim.experiments.results.confinement import make_folder, text_file
+from feitian_sim.experiments.results.confinement import make_folder, open_atomic_text
 from feitian_sim.experiments.results.store import wrap_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.pangu.crush.map_file import MapFile
@@ -76,7 +76,7 @@ class Imported:
             return lines
         if lines:
             lines.append("")
-        lines.append(_printable(self.present.headline))
+        lines.append(_replace_unprintable(self.present.headline))
         for detail in self.present.details:
             lines += _wrap(detail, "  ", "    ")
         if self.present.other_disks:
@@ -84,19 +84,19 @@ class Imported:
         for disks in self.present.other_disks:
             # A command is never wrapped, so that it can be copied.
             advice = shlex.join([*command, *disks.options]) if disks.options else disks.obstacle
-            lines.append(_printable(f"  {disks.description}, {describe_fill(disks.fill_ratio)}: {advice}"))
+            lines.append(_replace_unprintable(f"  {disks.description}, {describe_fill(disks.fill_ratio)}: {advice}"))
         return lines
 
     def format_loss_heading(self) -> str:
         """Return the printable heading of the verdicts on further losses in a storage cluster."""
         assert self.present is not None
         if not self.present.has_real_amount:
-            return _printable(
+            return _replace_unprintable(
                 f"What a further loss would do to {self.present.subject}, with full redundancy and the scenario's data:"
             )
         if self.present.is_healed:
-            return _printable(f"What a loss would do to {self.present.subject}:")
-        return _printable(f"What a further loss would do to {self.present.subject}, once healed:")
+            return _replace_unprintable(f"What a loss would do to {self.present.subject}:")
+        return _replace_unprintable(f"What a further loss would do to {self.present.subject}, once healed:")
 
     def format_shared_replicas(self) -> list[str]:
         """Return why there are no verdicts on losses, as printable lines."""
@@ -106,7 +106,7 @@ class Imported:
         """Return each warning as one printable line."""
         return [" ".join(_wrap(warning)) for warning in self.warnings]
 
-    def files(self, name: str) -> dict[str, str]:
+    def render_files(self, name: str) -> dict[str, str]:
         """Return the contents by file name: any machine list and map, then the scenario ``name``."""
         files, scenario = {}, self.scenario
         if self.machines:
@@ -140,7 +140,7 @@ class Imported:
 
         No file appears before all are complete. Raises EnvironmentFailure, also if one exists and ``force`` is false.
         """
-        files = self.files(path.name)
+        files = self.render_files(path.name)
         paths = [path.with_name(name) for name in reversed(files)]
         for target in paths:
             if os.path.isdir(target):
@@ -150,7 +150,7 @@ class Imported:
         with wrap_os_errors(path.parent), ExitStack() as stack:
             make_folder(path.parent)
             for target in paths:
-                file = stack.enter_context(text_file(path.parent, target.name))
+                file = stack.enter_context(open_atomic_text(path.parent, target.name))
                 file.write(files[target.name])
                 file.flush()
         return paths
@@ -174,9 +174,11 @@ class Imported:
 
 
 def _wrap(text: str, first: str = "", following: str = "") -> list[str]:
-    return textwrap.wrap(_printable(text), 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False)
+    return textwrap.wrap(
+        _replace_unprintable(text), 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False
+    )
 
 
-def _printable(text: str) -> str:
+def _replace_unprintable(text: str) -> str:
     """Replace the characters that could end a YAML comment or control a terminal."""
     return "".join(character if character.isprintable() else "?" for character in text)

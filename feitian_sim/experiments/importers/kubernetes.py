@@ -10,7 +10,13 @@ from pathlib import Path
 
 from feitian_sim.experiments.importers.dump import Field, read_json
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import Host, list_machines, safe_name, size, some
+from feitian_sim.experiments.importers.layout import (
+    Host,
+    format_decimal_size,
+    format_first_names,
+    list_machines,
+    sanitize_name,
+)
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import format_size
 
@@ -42,30 +48,33 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
     states: dict[str, list[Field]] = {}
     for path in paths:
         document = read_json(path, "`kubectl get nodes -o json`")
-        for node in [document] if document["kind"].value == "Node" else document["items"].items():
-            if node["kind"].text("Node") != "Node":
+        for node in [document] if document["kind"].value == "Node" else document["items"].list_items():
+            if node["kind"].read_string("Node") != "Node":
                 node["kind"].raise_expected("Node")
             states.setdefault("" if all_nodes else _explain_unused(node), []).append(node)
     nodes = states.pop("", [])
     if not nodes:
         raise ScenarioError(f"{paths[0]}: items: no node accepts pods" + ("; give --all-nodes" if states else ""))
     for state, group in states.items():
-        names = some(node["metadata"]["name"].text() for node in group)
+        names = format_first_names(node["metadata"]["name"].read_string() for node in group)
         result.ignored.append(f"Nodes that are {state} (keep them with --all-nodes): {names}.")
     list_machines(
-        [Host(node["metadata"]["name"].text(), _label(node, _ZONES), _label(node, _RACKS)) for node in nodes], result
+        [Host(node["metadata"]["name"].read_string(), _label(node, _ZONES), _label(node, _RACKS)) for node in nodes],
+        result,
     )
-    cores = [math.ceil(_resource(node, "capacity", "cpu")) for node in nodes]
-    memory = [math.ceil(_resource(node, "capacity", "memory")) for node in nodes]
-    gpus = [_gpus(node) for node in nodes]
+    cores = [math.ceil(_read_resource(node, "capacity", "cpu")) for node in nodes]
+    memory = [math.ceil(_read_resource(node, "capacity", "memory")) for node in nodes]
+    gpus = [_count_gpus(node) for node in nodes]
     for row, node, count, size_bytes, cards in zip(result.machines, nodes, cores, memory, gpus, strict=True):
         row |= {"cores": str(count), "memory": format_size(size_bytes)}
         if any(gpus):
             model = _label(node, _GPU_MODELS) if cards else ""
-            row |= {"gpus": str(cards or ""), "gpu": model and safe_name(model).replace(".", "-")}
-    free_cores, free_memory = (sum(_resource(node, "allocatable", key) for node in nodes) for key in ("cpu", "memory"))
-    result.read.append(f"Cores: {sum(cores):,}; memory: {size(sum(memory))}; GPUs: {sum(gpus):,}.")
-    result.read.append(f"Allocatable: {free_cores:,.2f} cores, {size(free_memory)} of memory.")
+            row |= {"gpus": str(cards or ""), "gpu": model and sanitize_name(model).replace(".", "-")}
+    free_cores, free_memory = (
+        sum(_read_resource(node, "allocatable", key) for node in nodes) for key in ("cpu", "memory")
+    )
+    result.read.append(f"Cores: {sum(cores):,}; memory: {format_decimal_size(sum(memory))}; GPUs: {sum(gpus):,}.")
+    result.read.append(f"Allocatable: {free_cores:,.2f} cores, {format_decimal_size(free_memory)} of memory.")
     reserved_cores = round(max(0, min((sum(cores) - free_cores) / len(nodes), min(cores) / 2)), 3)
     reserved_memory = int(max(0, min((sum(memory) - free_memory) / len(nodes), min(memory) / 2))) // _MIB * _MIB
     result.assumed += [
@@ -115,30 +124,30 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
 def _explain_unused(node: Field) -> str:
     if node["spec"]["unschedulable"].value is True:
         return "unschedulable"
-    for taint in node["spec"]["taints"].items(optional=True):
-        if taint["key"].text() in _CONTROL_PLANE and taint["effect"].text() != "PreferNoSchedule":
+    for taint in node["spec"]["taints"].list_items(optional=True):
+        if taint["key"].read_string() in _CONTROL_PLANE and taint["effect"].read_string() != "PreferNoSchedule":
             return "reserved for the control plane"
     return ""
 
 
 def _label(node: Field, keys: Sequence[str]) -> str:
-    return next((value for key in keys if (value := node["metadata"]["labels"][key].text(""))), "")
+    return next((value for key in keys if (value := node["metadata"]["labels"][key].read_string(""))), "")
 
 
-def _quantity(field: Field) -> float:
-    found = _QUANTITY.fullmatch(str(field.value))
-    if not found or found[2] not in _FACTORS or (value := Decimal(found[1]) * _FACTORS[found[2]]) >= 2**63:
+def _parse_quantity(field: Field) -> float:
+    match = _QUANTITY.fullmatch(str(field.value))
+    if not match or match[2] not in _FACTORS or (value := Decimal(match[1]) * _FACTORS[match[2]]) >= 2**63:
         field.raise_expected("a quantity such as 8, 7910m or 32Gi")
     return float(value)
 
 
-def _resource(node: Field, kind: str, key: str) -> float:
+def _read_resource(node: Field, kind: str, key: str) -> float:
     """Return cores or bytes; ``allocatable`` defaults to ``capacity``, as in the API."""
     field = node["status"][kind][key] or node["status"]["capacity"][key]
-    return _quantity(field) or (0 if kind == "allocatable" else field.raise_expected("more than 0"))
+    return _parse_quantity(field) or (0 if kind == "allocatable" else field.raise_expected("more than 0"))
 
 
-def _gpus(node: Field) -> int:
+def _count_gpus(node: Field) -> int:
     """Return the number of GPUs. With time slicing, NVIDIA's plugin advertises each several times."""
-    advertised = sum(int(_quantity(field)) for key in _GPUS if (field := node["status"]["capacity"][key]))
-    return -(-advertised // max(1, node["metadata"]["labels"]["nvidia.com/gpu.replicas"].whole(1)))
+    advertised = sum(int(_parse_quantity(field)) for key in _GPUS if (field := node["status"]["capacity"][key]))
+    return -(-advertised // max(1, node["metadata"]["labels"]["nvidia.com/gpu.replicas"].read_integer(1)))

@@ -67,19 +67,19 @@ class Usage:
 _UNKNOWN_USAGE = Usage()
 
 
-def size(value: float) -> str:
+def format_decimal_size(value: float) -> str:
     """Format bytes for people, in decimal units."""
     power = min(4, int(math.log10(max(1, value)) // 3))
     return f"{value / 1000**power:,.1f} {('B', 'kB', 'MB', 'GB', 'TB')[power]}"
 
 
-def some(names: Iterable[str]) -> str:
+def format_first_names(names: Iterable[str]) -> str:
     """List the first few names, and count the others."""
-    found = [f"{name:.60}" for name in names]
-    return ", ".join(found[:5]) + (f" and {len(found) - 5} more" if len(found) > 5 else "")
+    shortened = [f"{name:.60}" for name in names]
+    return ", ".join(shortened[:5]) + (f" and {len(shortened) - 5} more" if len(shortened) > 5 else "")
 
 
-def safe_name(name: str) -> str:
+def sanitize_name(name: str) -> str:
     """Return a name that is valid in a machine list, and that no spreadsheet takes for a formula."""
     return re.sub(r"[^A-Za-z0-9._-]+", "-", name).strip("._-")[:100] or "unnamed"
 
@@ -105,7 +105,8 @@ def describe_one_piece_each(domain_type: str, fullest_name: str, raw_bytes: floa
     """Return the sentence on the amount of data if there are as many failure domains, such as hosts, as pieces."""
     return (
         f"The rule puts one {'shard' if scheme.is_code else 'replica'} of all data on each {domain_type}, so the fullest "
-        f"{domain_type} ({fullest_name:.60}) gives the amount of data: {size(raw_bytes * scheme.data_share_ratio)}."
+        f"{domain_type} ({fullest_name:.60}) gives the amount of data: "
+        f"{format_decimal_size(raw_bytes * scheme.data_share_ratio)}."
     )
 
 
@@ -159,7 +160,7 @@ class Shortage:
             state += ", and too few pieces are left to read it"
         return (
             f"{state}: {self._need}, but the cluster has only {self.in_count} in service. The scenario restores what "
-            f"is out: {some(self.out_names)}."
+            f"is out: {format_first_names(self.out_names)}."
         )
 
     @property
@@ -167,21 +168,23 @@ class Shortage:
         return f"{self.scheme.name} needs {pluralize(self.needed_count, self.kind)}"
 
 
-def _unique(names: Sequence[str], column: str, result: Imported, others: Iterable[str] = ()) -> list[str]:
+def _make_names_unique(names: Sequence[str], column: str, result: Imported, others: Iterable[str] = ()) -> list[str]:
     """Return a distinct name for each entry that is valid in ``column`` and not in ``others``. Valid ones are kept."""
     taken = set(others)
-    found = list(names)
-    for index in sorted(range(len(names)), key=lambda index: safe_name(names[index]) != names[index]):
-        name = stem = safe_name(names[index])
+    unique_names = list(names)
+    for index in sorted(range(len(names)), key=lambda index: sanitize_name(names[index]) != names[index]):
+        name = stem = sanitize_name(names[index])
         suffix = 1
         while name in taken or RESERVED[column].fullmatch(name):
             suffix += 1
             name = f"{stem}-{suffix}"
         taken.add(name)
-        found[index] = name
-    if changed := [f"{old:.25} as {new}" for old, new in zip(names, found, strict=True) if old != new]:
-        result.assumed.append(f"Names that are repeated, reserved or have other characters are changed: {some(changed)}.")
-    return found
+        unique_names[index] = name
+    if changed := [f"{old:.25} as {new}" for old, new in zip(names, unique_names, strict=True) if old != new]:
+        result.assumed.append(
+            f"Names that are repeated, reserved or have other characters are changed: {format_first_names(changed)}."
+        )
+    return unique_names
 
 
 def list_machines(hosts: Sequence[Host], result: Imported) -> None:
@@ -189,14 +192,14 @@ def list_machines(hosts: Sequence[Host], result: Imported) -> None:
 
     A host without a rack gets an empty cell, which states that its rack is unknown.
     """
-    names = _unique([host.name for host in hosts], "name", result)
+    names = _make_names_unique([host.name for host in hosts], "name", result)
     zoned = len({host.zone for host in hosts}) > 1
     keys = list(dict.fromkeys(host.zone for host in hosts)) if zoned else []
-    zones = dict(zip(keys, _unique([key or "no-zone" for key in keys], "zone", result), strict=True))
+    zones = dict(zip(keys, _make_names_unique([key or "no-zone" for key in keys], "zone", result), strict=True))
     distinct = list(dict.fromkeys((host.zone, host.rack) for host in hosts if host.rack))
     uses = Counter(rack for _, rack in distinct)
     labels = [f"{zone}-{rack}" if uses[rack] > 1 else rack for zone, rack in distinct]
-    racks = dict(zip(distinct, _unique(labels, "rack", result, zones.values()), strict=True))
+    racks = dict(zip(distinct, _make_names_unique(labels, "rack", result, zones.values()), strict=True))
     result.machines = [
         {"name": name} | ({"zone": zones[host.zone]} if zoned else {}) | {"rack": racks.get((host.zone, host.rack), "")}
         for host, name in zip(hosts, names, strict=True)
@@ -204,8 +207,8 @@ def list_machines(hosts: Sequence[Host], result: Imported) -> None:
     result.read.append(f"Zones: {len(zones) or 'none'}; racks: {len(racks) or 'none'}; machines: {len(hosts)}.")
     if rackless := [row["name"] for row in result.machines if not row["rack"]]:
         result.assumed.append(
-            f"The racks of {some(rackless) if racks else 'the machines'} are unknown, so there are no results about "
-            "racks. To get them, fill in the column rack of the machine list."
+            f"The racks of {format_first_names(rackless) if racks else 'the machines'} are unknown, so there "
+            "are no results about racks. To get them, fill in the column rack of the machine list."
         )
     if "" in zones:
         result.assumed.append(f"The machines without a zone form the zone {zones['']}.")
@@ -222,7 +225,7 @@ def read_preset_config(preset_name: str, redundancy: str) -> PanguConfig:
     return PanguConfig.model_validate(_read_preset_keys(preset_name, redundancy))
 
 
-def storage_scenario(
+def build_storage_scenario(
     result: Imported,
     name: str,
     hosts: Sequence[Host],
@@ -241,16 +244,21 @@ def storage_scenario(
     """
     preset_name = preset_name or name
     if "rack" in spread and (outside := [host.name for host in hosts if not host.rack]):
-        result.assumed.append(f"The rule spreads over racks, so each host outside them is a rack: {some(outside)}.")
+        result.assumed.append(
+            f"The rule spreads over racks, so each host outside them is a rack: {format_first_names(outside)}."
+        )
         hosts = [replace(host, rack=host.rack or f"{host.name}-rack") for host in hosts]
     list_machines(hosts, result)
     capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
-    result.read.append(f"Raw capacity: {size(capacity)}, of which {size(used)} ({used / capacity:.1%}) is used.")
+    result.read.append(
+        f"Raw capacity: {format_decimal_size(capacity)}, of which {format_decimal_size(used)} "
+        f"({used / capacity:.1%}) is used."
+    )
     if not scheme.is_code and scheme.width > len(hosts):
         refuse_shared_replicas(scheme, len(hosts))
-    spread = _feasible(result, hosts, scheme, spread)
+    spread = _select_feasible_limits(result, hosts, scheme, spread)
     if full := [host.name for host in hosts if not host.sizes and host.used / host.capacity > MAX_FILL]:
-        result.assumed.append(f"Machines that are fuller are {MAX_FILL:.0%} full: {some(full)}.")
+        result.assumed.append(f"Machines that are fuller are {MAX_FILL:.0%} full: {format_first_names(full)}.")
     for row, host in zip(result.machines, hosts, strict=True):
         each = host.capacity / host.disks
         row["disks"] = str(host.disks)
@@ -262,7 +270,8 @@ def storage_scenario(
         if not host.sizes:
             row["fill"] = f"{100 * min(MAX_FILL, host.used / host.capacity):.8f}".rstrip("0").rstrip(".") + "%"
     result.assumed.append(
-        f"Disks are as fast as the presets {some(sorted({row['disk'] for row in result.machines}))} (to measure yours, "
+        "Disks are as fast as the presets "
+        f"{format_first_names(sorted({row['disk'] for row in result.machines}))} (to measure yours, "
         "see `feitian import fio`). Cores, memory and the network are the defaults."
     )
     result.assumed.append(f"Timeouts, the write path and the limits of repair are those of the preset {preset_name}.")
@@ -333,7 +342,7 @@ def _choose_file_bytes(result: Imported, usage: Usage, preset: PanguConfig, sche
     """Return the size of the dataset's files, and account for it."""
     file_bytes = preset.chunk_size * scheme.data_count
     if usage.object_bytes:
-        result.read.append(f"The mean object has {size(usage.object_bytes)} (pangu.dataset.file_size).")
+        result.read.append(f"The mean object has {format_decimal_size(usage.object_bytes)} (pangu.dataset.file_size).")
         result.assumed.append("All objects have the mean size.")
         # An object is never split over stripes. The used space of HDFS includes checksums, and so exceeds its blocks.
         return min(usage.object_bytes, file_bytes)
@@ -345,7 +354,9 @@ def _choose_file_bytes(result: Imported, usage: Usage, preset: PanguConfig, sche
     return file_bytes
 
 
-def _feasible(result: Imported, hosts: Sequence[Host], scheme: Redundancy, spread: dict[str, int]) -> dict[str, int]:
+def _select_feasible_limits(
+    result: Imported, hosts: Sequence[Host], scheme: Redundancy, spread: dict[str, int]
+) -> dict[str, int]:
     """Return the limits of ``spread`` that apply to this cluster; none if it has too few domains for them."""
     spread = {level: most for level, most in spread.items() if level == "machine" or level in result.machines[0]}
     if spread.get("machine", 1) > 1 and not scheme.is_code:

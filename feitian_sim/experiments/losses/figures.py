@@ -67,14 +67,14 @@ METRICS = (*OF_LOSSES, *OF_RUNS)
 LOSS_METRICS = tuple(figure.name for figure in OF_LOSSES)
 
 
-def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Estimate]:
+def compute_loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Estimate]:
     """Return the nines and the lost bytes by name. If no loss is possible, the nines are infinite."""
     lost = (losses.size_bytes * (YEAR_S / horizon_s)).cap_at(data_bytes)
     nines = apply_decreasing(lost, lambda size: max(0.0, -math.log10(size / data_bytes)))
     return {"durability.nines": nines, "durability.lost_bytes": lost}
 
 
-def any_loss(hazard: Estimate) -> Estimate:
+def compute_loss_probability(hazard: Estimate) -> Estimate:
     """Convert a cumulative hazard, -ln P(no loss), to the probability of any loss."""
     return Estimate(-math.expm1(-hazard.value), -math.expm1(-hazard.low), -math.expm1(-hazard.high), hazard.effective)
 

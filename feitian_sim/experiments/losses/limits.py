@@ -9,7 +9,7 @@ import numpy as np
 
 from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
 from feitian_sim.pangu.durability.sources import Source
-from feitian_sim.pangu.metrics.bottleneck import metric_id
+from feitian_sim.pangu.metrics.bottleneck import format_metric_id
 from feitian_sim.pangu.recovery.repair_limits import LIMITS, compute_shares
 
 
@@ -22,7 +22,7 @@ def find_binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | N
     if not shares:
         return None
     means = [round(float(share), 4) for share in np.array(shares).mean(axis=0)]
-    return repair_bottleneck({metric_id(limit): share for limit, share in zip(LIMITS, means, strict=True)})
+    return repair_bottleneck({format_metric_id(limit): share for limit, share in zip(LIMITS, means, strict=True)})
 
 
 def compute_detection_ratio(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> float:

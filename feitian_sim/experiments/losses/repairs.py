@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from feitian_sim.experiments.results.statistics import interval, mean
+from feitian_sim.experiments.results.statistics import compute_confidence_interval, mean
 from feitian_sim.pangu.durability.estimates import ZERO, Estimate, Floats
 from feitian_sim.pangu.durability.sources import TAILED, Source
 from feitian_sim.pangu.durability.table import PieceTable
@@ -67,7 +67,7 @@ class _Sample:
 
 def average_runs(values: Sequence[float]) -> Estimate:
     """Return the mean over runs with its confidence interval, which is unbounded for a single run."""
-    low, high = interval(values) or (0.0, math.inf)
+    low, high = compute_confidence_interval(values) or (0.0, math.inf)
     return Estimate(mean(values), max(0.0, low), high, len(values))
 
 
@@ -108,18 +108,18 @@ class RepairEstimator:
                 event_pieces = 1.0 if source.effect == "damage" else samples[0].outcome.repaired_pieces
                 variance += mean([sample.pieces for sample in samples]) * event_pieces
 
-        def total(measure: Callable[[_Sample], float]) -> Estimate:
+        def estimate_total(measure: Callable[[_Sample], float]) -> Estimate:
             return sum((_average_probes([measure(sample) for sample in samples]) for samples in by_source), ZERO)
 
-        pieces = total(lambda sample: sample.pieces).value
+        pieces = estimate_total(lambda sample: sample.pieces).value
         if math.sqrt(variance / run_count) <= _MAX_RUNS_ERROR * pieces:
             return None
         limits_s = np.sum([np.mean([_divide_waits_s(sample) for sample in samples], axis=0) for samples in by_source], 0)
         return Repairs(
-            read_bytes=total(lambda sample: sample.scale(sample.outcome.read_bytes)),
-            cross_rack_bytes=total(lambda sample: sample.scale(sample.outcome.cross_rack_bytes)),
-            cross_zone_bytes=total(lambda sample: sample.scale(sample.outcome.cross_zone_bytes)),
-            wait_s=total(lambda sample: sample.pieces * (sample.repair_s + sample.replacement_s)) * (1 / pieces),
+            read_bytes=estimate_total(lambda sample: sample.scale(sample.outcome.read_bytes)),
+            cross_rack_bytes=estimate_total(lambda sample: sample.scale(sample.outcome.cross_rack_bytes)),
+            cross_zone_bytes=estimate_total(lambda sample: sample.scale(sample.outcome.cross_zone_bytes)),
+            wait_s=estimate_total(lambda sample: sample.pieces * (sample.repair_s + sample.replacement_s)) * (1 / pieces),
             limit_shares=tuple(compute_shares(limits_s.tolist())),
         )
 

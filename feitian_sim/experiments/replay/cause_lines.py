@@ -56,7 +56,7 @@ class Line:
         """The step's description, followed by the text of the facts that it emitted."""
         return (self.what, *self.facts)
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Return this line as a JSON-serializable dict."""
         return {
             "time_s": self.time_s,
@@ -67,7 +67,7 @@ class Line:
         }
 
 
-def hops_of(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> list[Hop]:
+def build_hops(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> list[Hop]:
     """Convert the steps of a causal chain to hops, newest first; ``facts(step)`` formats a step's facts.
 
     A message that was queued at its receiver has two events, which are merged into one hop.
@@ -83,9 +83,9 @@ def hops_of(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> l
     return hops
 
 
-def all_lines(hops: Sequence[Hop]) -> list[Line]:
+def format_unfolded_chain(hops: Sequence[Hop]) -> list[Line]:
     """Format a causal chain with one line per step, collapsing nothing."""
-    return [_line(hop) for hop in hops]
+    return [_format_hop(hop) for hop in hops]
 
 
 def format_chain(hops: Sequence[Hop]) -> list[Line]:
@@ -105,7 +105,7 @@ def format_chain(hops: Sequence[Hop]) -> list[Line]:
     lines: list[Line] = []
     for shown, places in groupby(range(len(hops)), key=is_shown):
         chosen = [hops[place] for place in places]
-        lines += map(_line, chosen) if shown else _summarize_short_steps(chosen)
+        lines += map(_format_hop, chosen) if shown else _summarize_short_steps(chosen)
     return list(_without_repetition(lines))
 
 
@@ -131,7 +131,7 @@ def _summarize_short_steps(hops: Sequence[Hop]) -> list[Line]:
     return [Line(hops[0].step.time_ns / SECOND, took_ns / SECOND, f"{what}: {', '.join([*kinds, *more])}", count)]
 
 
-def _line(hop: Hop) -> Line:
+def _format_hop(hop: Hop) -> Line:
     return Line(hop.step.time_ns / SECOND, hop.took_ns / SECOND, format_text(hop.step), 1, hop.facts)
 
 

@@ -16,9 +16,9 @@ from feitian_sim.experiments.replay.divergence import (
     Divergence,
     FactDivergence,
     Window,
-    first_fact,
+    find_divergence_window,
+    find_fact_divergence,
     locate_divergence,
-    window_of,
 )
 from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.event_files import StoredEvents
@@ -57,7 +57,7 @@ class Diff:
         """Whether all runs are equal, event by event."""
         return self.run is None
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Return the comparison result as a JSON-serializable dict."""
         return {
             "schema_version": 1,
@@ -66,8 +66,8 @@ class Diff:
             "equal": self.equal,
             "runs": self.runs,
             "run": self.run,
-            "event": self.divergence.document() if self.divergence else None,
-            "fact": self.fact.document() if self.fact else None,
+            "event": self.divergence.dump_events() if self.divergence else None,
+            "fact": self.fact.dump_facts() if self.fact else None,
             "remarks": list(self.remarks),
         }
 
@@ -81,19 +81,21 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
             "only runs of one scenario can be compared event by event; `feitian compare DIR DIR` compares metrics"
         )
     directories = sides[0].directory, sides[1].directory
-    pairs = list(zip(*(_journals(side) for side in sides), strict=False))
+    pairs = list(zip(*(_open_journals(side) for side in sides), strict=False))
     for number, stored in enumerate(pairs):
-        window = window_of(stored[0].checkpoints, stored[1].checkpoints)
+        window = find_divergence_window(stored[0].checkpoints, stored[1].checkpoints)
         if window is None:
             continue
-        read = tuple(_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True))
+        read = tuple(
+            _load_event_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True)
+        )
         divergence = locate_divergence(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
-        fact = first_fact(stored[0].facts, stored[1].facts)
-        return Diff(sides[0].name, directories, len(pairs), number, divergence, fact, tuple(_remarks(sides)))
-    return Diff(sides[0].name, directories, len(pairs), None, None, None, tuple(_remarks(sides)))
+        fact = find_fact_divergence(stored[0].facts, stored[1].facts)
+        return Diff(sides[0].name, directories, len(pairs), number, divergence, fact, tuple(_list_remarks(sides)))
+    return Diff(sides[0].name, directories, len(pairs), None, None, None, tuple(_list_remarks(sides)))
 
 
-def _journals(results: Results) -> list[StoredEvents]:
+def _open_journals(results: Results) -> list[StoredEvents]:
     journals = [StoredEvents(folder) for folder in results.run_folders]
     if not journals:
         raise EnvironmentFailure(f"{results.directory} holds no finished run of `feitian run`")
@@ -102,13 +104,13 @@ def _journals(results: Results) -> list[StoredEvents]:
     return journals
 
 
-def _lines(
+def _load_event_lines(
     results: Results, number: int, stored: StoredEvents, window: Window, listener: Listener | None
 ) -> Sequence[EventLine]:
     """Return the events in ``window`` and the event before it, from storage or by replaying the run."""
     start = max(0, window.first - 1)
     if stored.has_lines:
-        return stored.lines(start, window.end)
+        return stored.read_lines(start, window.end)
     every = stored.checkpoints[0].number if len(stored.checkpoints) > 1 else CHECKPOINT_EVERY
     repeated = EventRecorder(every, start, window.end)
     _repeat(results, number, repeated, listener)
@@ -117,7 +119,7 @@ def _lines(
             f"{results.directory} cannot be repeated: the code has changed since, or "
             "the run is not deterministic; run both again with --event-lines, each with its own code"
         )
-    return list(repeated.lines())
+    return list(repeated.list_lines())
 
 
 @use_replay_trust()
@@ -128,25 +130,25 @@ def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Li
     )
 
 
-def _configuration(side: Results) -> tuple[list[str], Any]:
+def _read_configuration(side: Results) -> tuple[list[str], Any]:
     """Return the scenario's lines without seed and run count, and the hashes of its input files."""
     lines = (side.directory / "scenario.resolved.yaml").read_text(encoding="utf-8").splitlines()
     return [line for line in lines if not line.startswith(("seed:", "runs:"))], side.manifest.get("inputs")
 
 
-def _remarks(sides: tuple[Results, Results]) -> list[str]:
-    found = []
+def _list_remarks(sides: tuple[Results, Results]) -> list[str]:
+    remarks = []
     for key, label in _REPORTED:
         values = [side.manifest.get(key) for side in sides]
         if values[0] != values[1]:
-            found.append(f"the {label} differ: {values[0]} and {values[1]}")
-    if _configuration(sides[0]) != _configuration(sides[1]):
+            remarks.append(f"the {label} differ: {values[0]} and {values[1]}")
+    if _read_configuration(sides[0]) != _read_configuration(sides[1]):
         hashes = [side.manifest["config_hash"] for side in sides]
-        found.append(f"the configurations differ: {hashes[0]} and {hashes[1]}")
+        remarks.append(f"the configurations differ: {hashes[0]} and {hashes[1]}")
     then, now = (side.manifest.get("versions", {}) for side in sides)
-    found += [
+    remarks += [
         f"the versions of {name} differ: {then.get(name, 'absent')} and {now.get(name, 'absent')}"
         for name in sorted({*then, *now})
         if then.get(name) != now.get(name)
     ]
-    return found
+    return remarks

@@ -51,14 +51,14 @@ class Divergence:
             return self.number == BEFORE_FIRST
         return self.first.compared == self.second.compared
 
-    def document(self) -> dict[str, Any]:
+    def dump_events(self) -> dict[str, Any]:
         """Return the first differing events and the last common event as a JSON-serializable dict."""
         return {
             "number": self.number,
             "same_event": self.same_event,
-            "last_common": event_document(self.common),
-            "first": event_document(self.first),
-            "second": event_document(self.second),
+            "last_common": dump_event(self.common),
+            "first": dump_event(self.first),
+            "second": dump_event(self.second),
         }
 
 
@@ -72,19 +72,19 @@ class FactDivergence:
     first: FactLine | None
     second: FactLine | None
 
-    def document(self) -> dict[str, Any]:
+    def dump_facts(self) -> dict[str, Any]:
         """Return both facts as a JSON-serializable dict."""
-        return {"first": fact_document(self.first), "second": fact_document(self.second)}
+        return {"first": dump_fact(self.first), "second": dump_fact(self.second)}
 
 
-def event_document(event: EventLine | None) -> dict[str, Any] | None:
+def dump_event(event: EventLine | None) -> dict[str, Any] | None:
     """Convert an event to a JSON-serializable dict."""
     if event is None:
         return None
     return {"number": event.number, "time_ns": event.time_ns, **event.name._asdict()}
 
 
-def fact_document(fact: FactLine | None) -> dict[str, Any] | None:
+def dump_fact(fact: FactLine | None) -> dict[str, Any] | None:
     """Convert a fact to a JSON-serializable dict."""
     if fact is None:
         return None
@@ -92,7 +92,7 @@ def fact_document(fact: FactLine | None) -> dict[str, Any] | None:
     return {"event": fact.number, "time_ns": fact.time_ns, "kind": kind, "values": values}
 
 
-def window_of(first: Sequence[Checkpoint], second: Sequence[Checkpoint]) -> Window | None:
+def find_divergence_window(first: Sequence[Checkpoint], second: Sequence[Checkpoint]) -> Window | None:
     """Use checkpoint hashes to find the event range where two traces diverge; None if they are equal."""
     if first[-1].chain == second[-1].chain and first[-1].number == second[-1].number:
         return None
@@ -115,7 +115,7 @@ def locate_divergence(
 
     ``lines`` should start one event before the window, if possible.
     """
-    emitted = tuple(_by_event(each, window) for each in facts)
+    emitted = tuple(_group_by_event(each, window) for each in facts)
     if not window.first and emitted[0].get(BEFORE_FIRST) != emitted[1].get(BEFORE_FIRST):
         return Divergence(BEFORE_FIRST, None, None, None)
     common: EventLine | None = None
@@ -131,32 +131,32 @@ def locate_divergence(
     return None
 
 
-def _by_event(facts: Iterable[FactLine], window: Window) -> dict[int, list[str]]:
-    found: dict[int, list[str]] = {}
+def _group_by_event(facts: Iterable[FactLine], window: Window) -> dict[int, list[str]]:
+    lines_by_event: dict[int, list[str]] = {}
     for fact in facts:
         if window.first <= fact.number < window.end or fact.number == BEFORE_FIRST:
-            found.setdefault(fact.number, []).append(fact.line)
-    return found
+            lines_by_event.setdefault(fact.number, []).append(fact.line)
+    return lines_by_event
 
 
-def first_fact(first: Iterable[FactLine], second: Iterable[FactLine]) -> FactDivergence | None:
+def find_fact_divergence(first: Iterable[FactLine], second: Iterable[FactLine]) -> FactDivergence | None:
     """Return the first digest-relevant fact that differs between two runs; None if all are equal."""
-    for instant, other in zip_longest(_instants(first), _instants(second)):
+    for instant, other in zip_longest(_group_by_instant(first), _group_by_instant(second)):
         if instant is None or other is None:
             return FactDivergence(instant[0] if instant else None, other[0] if other else None)
         if instant[0].time_ns != other[0].time_ns:
             return FactDivergence(instant[0], other[0])
-        missing, added = _only(instant, other), _only(other, instant)
+        missing, added = _find_unmatched(instant, other), _find_unmatched(other, instant)
         if missing or added:
             return FactDivergence(missing, added)
     return None
 
 
-def _instants(facts: Iterable[FactLine]) -> Iterator[list[FactLine]]:
+def _group_by_instant(facts: Iterable[FactLine]) -> Iterator[list[FactLine]]:
     return (list(group) for _, group in groupby(facts, key=attrgetter("time_ns")))
 
 
-def _only(facts: list[FactLine], other: list[FactLine]) -> FactLine | None:
+def _find_unmatched(facts: list[FactLine], other: list[FactLine]) -> FactLine | None:
     """Return the first of ``facts`` that has no counterpart in ``other``, counting duplicates."""
     left = Counter(fact.line for fact in other)
     for fact in facts:
@@ -173,7 +173,10 @@ def format_event(event: EventLine | None) -> str:
     name = event.name
     given = f"({name.detail})" if name.detail else ""
     where = f"  [{name.source}]" if name.source else ""
-    return f"event {event.number:,} at {seconds(event.time_ns)}  {name.owner or '-'}  {name.handler}{given}{where}"
+    return (
+        f"event {event.number:,} at {format_exact_seconds(event.time_ns)}  {name.owner or '-'}  "
+        f"{name.handler}{given}{where}"
+    )
 
 
 def format_fact(fact: FactLine | None) -> str:
@@ -182,10 +185,10 @@ def format_fact(fact: FactLine | None) -> str:
         return "no such fact"
     kind, *values = fact.line.split(_SEPARATOR)
     by = "before the first event" if fact.number == BEFORE_FIRST else f"by event {fact.number:,}"
-    return f"{kind}({', '.join(values)}) at {seconds(fact.time_ns)} {by}"
+    return f"{kind}({', '.join(values)}) at {format_exact_seconds(fact.time_ns)} {by}"
 
 
-def seconds(time_ns: int) -> str:
+def format_exact_seconds(time_ns: int) -> str:
     """Format a time in seconds with nine decimals, because two events may differ by one nanosecond."""
     return f"{time_ns // SECOND}.{time_ns % SECOND:09} s"
 

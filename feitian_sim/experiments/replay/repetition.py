@@ -40,7 +40,7 @@ class FinishedRun(NamedTuple):
         return record is None or not record.shortfalls or any(each.code == SAMPLE_REFINED for each in record.diagnostics)
 
 
-def settings_of(results: Results) -> dict[Point, tuple[str, ...]]:
+def read_point_settings(results: Results) -> dict[Point, tuple[str, ...]]:
     """Return the settings that turn the resolved scenario into that of each point."""
     points = read_points(results.manifest) if results.manifest.get("axes") else [Point(())]
     resolved = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
@@ -58,7 +58,7 @@ def list_finished_runs(results: Results) -> list[FinishedRun]:
     for name in results.manifest["files"]:
         if match := re.fullmatch(r"runs/(.+)/run=(\d+)/DONE", name):
             numbers_in.setdefault(match[1], []).append(int(match[2]))
-    settings = settings_of(results)
+    settings = read_point_settings(results)
     finished = ((point, number) for point in settings for number in sorted(numbers_in.get(point.folder, ())))
     return [
         FinishedRun(
@@ -111,7 +111,9 @@ def repeat_run(
     check_repeated(results, run, done.record.digest)
     return Repetition(
         violation=done.record.violation[0] if done.record.violation else "",
-        eliding_keys=tuple(key for name, config in scenario.configured().items() for key in _find_elision(name, config)),
+        eliding_keys=tuple(
+            key for name, config in scenario.collect_configs().items() for key in _find_elision(name, config)
+        ),
         batched=tuple(list_batched(scenario)),
     )
 

@@ -18,17 +18,17 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
-from feitian_sim.experiments.kinds import kind_of, read_request
-from feitian_sim.experiments.replay.repetition import reload_scenarios, settings_of
+from feitian_sim.experiments.kinds import read_request, read_study_kind
+from feitian_sim.experiments.replay.repetition import read_point_settings, reload_scenarios
 from feitian_sim.experiments.results.confinement import join_inside, list_files
 from feitian_sim.experiments.results.event_files import StoredEvents
-from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, file_hash, file_hashes, versions
+from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, hash_file, hash_files, read_versions
 from feitian_sim.experiments.results.ownership import is_presentation, is_run_result, read_cost
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.executors import InProcessEngine
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.experiments.runs.run_folder import list_run_folders
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from feitian_sim.experiments.runs.task import Job, Task, isolate
 from feitian_sim.experiments.studies.request import StudyRequest, read_plan_entry
 from feitian_sim.experiments.studies.result import Execution
@@ -37,7 +37,7 @@ from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.tables import read_columns
 from feitian_sim.kernel.settings.data_files import INPUTS
-from feitian_sim.trust import Trust, trust_level, use_replay_trust
+from feitian_sim.trust import Trust, get_trust_level, use_replay_trust
 
 #: Entries of the manifest and the plan that describe the computer, the code and the command, and are not compared.
 EXECUTION_ENTRIES = frozenset({
@@ -115,7 +115,7 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
         directory=stored.directory,
         runs=tuple(DigestPair(number, *pair) for number, pair in enumerate(digests)),
         changed_files=tuple(dict.fromkeys(changed)),
-        other_versions=tuple(_other_code(manifest)),
+        other_versions=tuple(_list_code_differences(manifest)),
         status=manifest["status"],
         uncompared_files=tuple(sorted(name for name in other_files if not _is_input_copy(name))),
     )
@@ -137,12 +137,12 @@ class _ReplayEngine(InProcessEngine):
         self._output = output
         self._remaining = set(list_run_folders(stored.directory / "runs"))
 
-    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         folders = {number: self._locate_stored(task) for number, task in tasks.items()}
         is_last_batch = self._stored.manifest["status"] == "interrupted" and self._remaining <= set(folders.values())
         selected = [number for number in tasks if not is_last_batch or folders[number] in self._remaining]
         self._remaining -= set(folders.values())
-        yield from super().outcomes({number: _with_stored_trace(tasks[number], folders[number]) for number in selected})
+        yield from super().run_tasks({number: _with_stored_trace(tasks[number], folders[number]) for number in selected})
         if is_last_batch:
             raise _Interruption
 
@@ -162,7 +162,7 @@ def _with_stored_trace(task: Job[Any], folder: Path) -> Job[Any]:
 def _request_of(results: Results) -> StudyRequest:
     """Return the request that repeats a folder."""
     folder = results.directory
-    if trust_level() is Trust.ALL and not read_plan_entry(folder, "source_hash"):
+    if get_trust_level() is Trust.ALL and not read_plan_entry(folder, "source_hash"):
         # The folder has no copy of the files that its plug-ins open, so the original is better while it is unchanged.
         with suppress(ScenarioError):
             original = read_request(folder, use_original=True)
@@ -170,7 +170,7 @@ def _request_of(results: Results) -> StudyRequest:
                 return original
     if results.digests:
         # `feitian why` replays these. It also lists at once all that needs trust.
-        reload_scenarios(results, settings_of(results).values())
+        reload_scenarios(results, read_point_settings(results).values())
     return read_request(folder, use_original=False)
 
 
@@ -181,7 +181,7 @@ def _find_damaged_files(results: Results) -> Iterator[str]:
     for task in list_run_folders(folder / "runs"):
         prefix = task.relative_to(folder).as_posix()
         recorded += [(f"{prefix}/{name}", entry) for name, entry in read_cost(task).get("files", {}).items()]
-    actual = file_hashes(folder)
+    actual = hash_files(folder)
     for name, entry in recorded:
         join_inside(folder, name)
         # Figures may be drawn again at any time, in another style or format.
@@ -191,7 +191,7 @@ def _find_damaged_files(results: Results) -> Iterator[str]:
 
 def _list_results(stored: Results, repeated: Results) -> list[str]:
     """Return all files that the repetition wrote, and the stored ones that a reader would take for results."""
-    kind = kind_of(stored.directory)
+    kind = read_study_kind(stored.directory)
     claimed = (name for name in list_files(stored.directory) if is_run_result(name) or kind.is_summary_file(name))
     return sorted(name for name in {*list_files(repeated.directory), *claimed} if not _is_input_copy(name))
 
@@ -203,7 +203,7 @@ def _is_input_copy(name: str) -> bool:
 
 def _same_content(stored: Path, repeated: Path, name: str) -> bool:
     try:
-        if file_hash(stored / name) == file_hash(repeated / name):
+        if hash_file(stored / name) == hash_file(repeated / name):
             return True
         return _agree(_read(stored, name), _read(repeated, name))
     except (OSError, ValueError, LookupError, TypeError, AttributeError):
@@ -222,7 +222,7 @@ def _read(folder: Path, name: str) -> Any:
         digest, record = text.splitlines()
         return [digest, _drop_execution_entries(json.loads(record))]
     if path.suffix == ".csv":
-        return [[_number(cell) for cell in row] for row in csv.reader(text.splitlines())]
+        return [[_parse_cell(cell) for cell in row] for row in csv.reader(text.splitlines())]
     return json.loads(text) if path.suffix == ".json" else text
 
 
@@ -238,7 +238,7 @@ def _drop_execution_entries(document: Mapping[str, Any]) -> dict[str, Any]:
     return entries
 
 
-def _number(cell: str) -> float | str:
+def _parse_cell(cell: str) -> float | str:
     try:
         return float(cell)
     except ValueError:
@@ -258,10 +258,10 @@ def _agree(stored: Any, repeated: Any) -> bool:
     return bool(stored == repeated)
 
 
-def _other_code(manifest: dict[str, Any]) -> Iterator[str]:
-    if manifest.get("source_hash") != source_hash():
+def _list_code_differences(manifest: dict[str, Any]) -> Iterator[str]:
+    if manifest.get("source_hash") != compute_source_hash():
         yield "the results were written by other code of the simulator"
-    then, now = manifest.get("versions", {}), versions()
+    then, now = manifest.get("versions", {}), read_versions()
     for name in sorted({*then, *now}):
         if then.get(name) != now.get(name):
             yield f"{name} {then.get(name, 'absent')} then, {now.get(name, 'absent')} now"

@@ -12,7 +12,14 @@ from typing import Any, Literal
 
 import numpy as np
 
-from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, format_chain, format_text, hops_of
+from feitian_sim.experiments.replay.cause_lines import (
+    Hop,
+    Line,
+    build_hops,
+    format_chain,
+    format_text,
+    format_unfolded_chain,
+)
 from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, list_finished_runs, reload_scenario
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RecordedFact
 from feitian_sim.experiments.results.reader import Results
@@ -22,7 +29,7 @@ from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Unfinished
 from feitian_sim.kernel.tracing.cause_chain import CauseChains
 from feitian_sim.kernel.tracing.causes import OPERATION, ROOT, Causes, Step
-from feitian_sim.runtime.custom_classes import short_kind
+from feitian_sim.runtime.custom_classes import shorten_kind
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.trust import use_replay_trust
@@ -59,11 +66,11 @@ class Why:
             f", after {self.lasted_s:.6g} s" if self.lasted_s is not None else ""
         )
 
-    def lines(self, *, unfolded: bool = False) -> list[Line]:
+    def format_lines(self, *, unfolded: bool = False) -> list[Line]:
         """Return the causal chain as lines, with short steps collapsed unless ``unfolded`` is set."""
-        return all_lines(self.hops) if unfolded else format_chain(self.hops)
+        return format_unfolded_chain(self.hops) if unfolded else format_chain(self.hops)
 
-    def document(self, *, unfolded: bool = False) -> dict[str, Any]:
+    def dump(self, *, unfolded: bool = False) -> dict[str, Any]:
         """Return the fact and its causal chain as a JSON-serializable dict."""
         return {
             "schema_version": 1,
@@ -73,7 +80,7 @@ class Why:
             "fact": self.fact,
             "time_s": self.time_s,
             "fields": self.fields,
-            "chain": [line.document() for line in self.lines(unfolded=unfolded)],
+            "chain": [line.dump() for line in self.format_lines(unfolded=unfolded)],
             "root": self.root,
         }
 
@@ -88,18 +95,18 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
     stored_run = choose_run(results, run)
     lookup = FactLookup(stored_run.folder)
     if requested == "fact":
-        reported = lookup.fact(name)
+        reported = lookup.resolve_fact(name)
     elif requested == "request":
         reported = lookup.request(name)
     else:
-        reported = lookup.last_about(requested, name)
+        reported = lookup.find_last_about(requested, name)
     loaded, causes = reload_scenario(results, stored_run.overrides), Causes()
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(
         loaded, stored_run.number, reporter, 0, causes=causes, keep_violated=True, may_refine=stored_run.may_refine
     )
     check_repeated(results, stored_run, done.record.digest)
-    fields = done.facts.row(*reported)
+    fields = done.facts.read_row(*reported)
     step = causes.fact_steps[reported.kind][reported.row]
     now_ns = causes.times[step]
     started_ns = _read_start_ns(fields, now_ns)
@@ -107,8 +114,8 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
     if reported.kind == Unfinished.kind:
         # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
         label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
-        step = chains.last_call_of(label, fields["start_ns"])
-    steps = list(chains.back_from(step, started_ns))
+        step = chains.find_last_call(label, fields["start_ns"])
+    steps = list(chains.trace_back(step, started_ns))
     return Why(
         name=results.name,
         directory=results.directory,
@@ -117,14 +124,14 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
         time_s=now_ns / SECOND,
         fields=fields,
         lasted_s=None if started_ns is None else (now_ns - started_ns) / SECOND,
-        hops=tuple(hops_of(steps, _facts_of(causes, done, steps, reported))),
-        root=_root(steps[-1], results, loaded),
+        hops=tuple(build_hops(steps, _create_fact_formatter(causes, done, steps, reported))),
+        root=_describe_root(steps[-1], results, loaded),
     )
 
 
-def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
+def list_examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
     """Example options of ``feitian why`` for one run, each with a description."""
-    return FactLookup(choose_run(Results(directory), run).folder).examples()
+    return FactLookup(choose_run(Results(directory), run).folder).list_examples()
 
 
 def choose_run(results: Results, run: int) -> FinishedRun:
@@ -144,17 +151,21 @@ def _read_start_ns(fields: dict[str, Any], now_ns: int) -> int | None:
     return next((now_ns - int(fields[name]) for name in _DURATIONS if name in fields), None)
 
 
-def _facts_of(causes: Causes, done: Done, steps: list[Step], reported: RecordedFact) -> Callable[[int], tuple[str, ...]]:
+def _create_fact_formatter(
+    causes: Causes, done: Done, steps: list[Step], reported: RecordedFact
+) -> Callable[[int], tuple[str, ...]]:
     """Return a function that formats the facts emitted in a step, omitting the many per-operation facts."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
-    found: dict[int, list[str]] = {}
+    texts_by_step: dict[int, list[str]] = {}
     for kind, reported_in in causes.fact_steps.items():
-        what = causes.facts[kind]
-        if what.canonical and not what.is_root and "start_ns" not in what.field_names:
+        fact_type = causes.facts[kind]
+        if fact_type.canonical and not fact_type.is_root and "start_ns" not in fact_type.field_names:
             for row in np.flatnonzero(np.isin(np.frombuffer(reported_in, dtype=np.int32), numbers)).tolist():
                 if (kind, row) != reported:
-                    found.setdefault(reported_in[row], []).append(format_fact(kind, done.facts.row(kind, row)))
-    return lambda step: tuple(found.get(step, ())[:_MAX_FACTS])
+                    texts_by_step.setdefault(reported_in[row], []).append(
+                        format_fact(kind, done.facts.read_row(kind, row))
+                    )
+    return lambda step: tuple(texts_by_step.get(step, ())[:_MAX_FACTS])
 
 
 def format_fact(kind: str, fields: dict[str, Any]) -> str:
@@ -163,15 +174,15 @@ def format_fact(kind: str, fields: dict[str, Any]) -> str:
     return " ".join([kind, *values[:_MAX_VALUES]])
 
 
-def _root(step: Step, results: Results, loaded: Loaded) -> str:
+def _describe_root(step: Step, results: Results, loaded: Loaded) -> str:
     is_fault = step.label[:2] == (ROOT, FaultStarted.kind)
-    return format_text(step) + (_line_of(step.label[2], results, loaded) if is_fault else "")
+    return format_text(step) + (_format_fault_location(step.label[2], results, loaded) if is_fault else "")
 
 
-def _line_of(fault: str, results: Results, loaded: Loaded) -> str:
+def _format_fault_location(fault: str, results: Results, loaded: Loaded) -> str:
     """The file and line of a fault: as the manifest recorded them, else in the resolved scenario."""
     for position, configured in enumerate(loaded.scenario.faults):
-        if fault in (configured.name, f"f{position}-{short_kind(configured.kind)}"):
+        if fault in (configured.name, f"f{position}-{shorten_kind(configured.kind)}"):
             for lines in (results.manifest.get("fault_lines", ()), loaded.fault_lines):
                 if position < len(lines) and lines[position]:
                     return f" ({lines[position]})"

@@ -54,7 +54,7 @@ def join_inside(root: Path, *names: str) -> Path:
     return path
 
 
-def child(root: Path, name: str) -> Path:
+def join_child(root: Path, name: str) -> Path:
     """Like :func:`join_inside`, but ``name`` must be a direct child of ``root``."""
     if "/" in name:
         raise EnvironmentFailure(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
@@ -81,7 +81,7 @@ def check_tree(root: Path) -> Path:
     return root
 
 
-def folders_with(root: Path, name: str) -> list[Path]:
+def list_folders_with(root: Path, name: str) -> list[Path]:
     """Return the folders under ``root`` that have an entry ``name``, sorted. Other processes may move them meanwhile."""
     # os.walk skips a folder that has disappeared; Path.rglob raises.
     return sorted(Path(where) for where, folders, files in os.walk(root) if name in files or name in folders)
@@ -101,10 +101,10 @@ def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
 
 
 @contextmanager
-def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
+def open_atomic_binary(root: Path, name: str) -> Iterator[BinaryIO]:
     """Open a temporary file that replaces ``root/name`` on success. Raises EnvironmentFailure or OSError."""
     path = join_inside(root, name)
-    partial = child(path.parent, f".{path.name}.partial")
+    partial = join_child(path.parent, f".{path.name}.partial")
     try:
         partial.unlink(missing_ok=True)
         with partial.open("xb") as file:
@@ -116,15 +116,15 @@ def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
 
 
 @contextmanager
-def text_file(root: Path, name: str) -> Iterator[TextIO]:
+def open_atomic_text(root: Path, name: str) -> Iterator[TextIO]:
     """The same as :func:`binary_file`, for UTF-8 text without translation of line ends."""
-    with binary_file(root, name) as file, TextIOWrapper(file, encoding="utf-8", newline="") as text:
+    with open_atomic_binary(root, name) as file, TextIOWrapper(file, encoding="utf-8", newline="") as text:
         yield text
 
 
 def write_file(root: Path, name: str, content: str | bytes) -> Path:
     """Write a whole file, text as UTF-8, and return its path. Raises EnvironmentFailure or OSError."""
-    with binary_file(root, name) as file:
+    with open_atomic_binary(root, name) as file:
         file.write(content.encode() if isinstance(content, str) else content)
     return root / name
 
@@ -137,7 +137,7 @@ def write_files(root: Path, contents: Mapping[str, bytes]) -> None:
 
 
 @contextmanager
-def output_file(path: Path) -> Iterator[BinaryIO]:
+def open_output_file(path: Path) -> Iterator[BinaryIO]:
     """Open an export file for writing: the user's ``-o`` path, or a default from :func:`join_inside`.
 
     The user may name a symbolic link, a pipe or a device. Raises EnvironmentFailure.
@@ -145,7 +145,7 @@ def output_file(path: Path) -> Iterator[BinaryIO]:
     try:
         target = Path(os.path.realpath(path))
         is_stream = path.exists() and not path.is_file()
-        with path.open("wb") if is_stream else binary_file(target.parent, target.name) as file:
+        with path.open("wb") if is_stream else open_atomic_binary(target.parent, target.name) as file:
             yield file
     except BrokenPipeError:
         raise
@@ -165,7 +165,7 @@ def link(source: Path, target: Path, name: str) -> bool:
     try:
         os.link(path, target / name)
     except OSError:
-        with path.open("rb") as original, binary_file(target, name) as copy:
+        with path.open("rb") as original, open_atomic_binary(target, name) as copy:
             shutil.copyfileobj(original, copy)
     return True
 
@@ -203,7 +203,7 @@ def open_lock_file(root: Path, name: str) -> int:
     This is the only file that is written in place, so hard links to it are rejected. Raises EnvironmentFailure or
     OSError.
     """
-    path = child(root, name)
+    path = join_child(root, name)
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, 0o644)
     if os.fstat(descriptor).st_nlink > 1:
         os.close(descriptor)

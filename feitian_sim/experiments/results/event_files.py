@@ -14,7 +14,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.results.confinement import binary_file
+from feitian_sim.experiments.results.confinement import open_atomic_binary
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder
 from feitian_sim.kernel.tracing.event_names import EventName
 from feitian_sim.kernel.tracing.event_trace import Checkpoint, EventLine, FactLine
@@ -22,7 +22,7 @@ from feitian_sim.kernel.tracing.event_trace import Checkpoint, EventLine, FactLi
 CHECKPOINTS, FACTS, LINES = "events.parquet", "event-facts.parquet", "event-lines.parquet"
 
 
-def recorder_for(what: str) -> EventRecorder | None:
+def create_recorder(what: str) -> EventRecorder | None:
     """Return an event recorder for a mode: "" (none), ``checkpoints``, or ``lines`` (also every event)."""
     assert what in ("", "checkpoints", "lines"), what
     return EventRecorder(end=None if what == "lines" else 0) if what else None
@@ -43,14 +43,14 @@ def write_events(folder: Path, recorder: EventRecorder) -> None:
     }
     _write(folder / FACTS, columns)
     if recorder.end is None:
-        _write(folder / LINES, _line_columns(recorder))
+        _write(folder / LINES, _build_line_columns(recorder))
 
 
-def _line_columns(recorder: EventRecorder) -> dict[str, Any]:
+def _build_line_columns(recorder: EventRecorder) -> dict[str, Any]:
     import numpy as np
     import pyarrow as pa
 
-    times, which = (np.frombuffer(column, dtype=np.int64) for column in recorder.columns())
+    times, which = (np.frombuffer(column, dtype=np.int64) for column in recorder.get_columns())
     columns = {"number": pa.array(np.arange(len(times)) + recorder.first), "time_ns": pa.array(times)}
     names = recorder.names
     for place, field in enumerate(("owner", "handler", "source")):
@@ -59,7 +59,7 @@ def _line_columns(recorder: EventRecorder) -> dict[str, Any]:
         of_name = np.array([texts.setdefault(name[place], len(texts)) for name in names], dtype=np.int32)
         codes = of_name[which] if len(names) else np.empty(0, dtype=np.int32)
         columns[field] = pa.DictionaryArray.from_arrays(pa.array(codes), pa.array(list(texts), pa.string()))
-    columns["detail"] = pa.array(recorder.details(), pa.string())
+    columns["detail"] = pa.array(recorder.list_details(), pa.string())
     return columns
 
 
@@ -70,7 +70,7 @@ def _write(path: Path, columns: dict[str, Any]) -> None:
     table = pa.table(columns)
     texts = [field.name for field in table.schema if not pa.types.is_integer(field.type)]
     deltas = {name: "DELTA_BINARY_PACKED" for name in table.column_names if name not in texts}
-    with binary_file(path.parent, path.name) as file:
+    with open_atomic_binary(path.parent, path.name) as file:
         pq.write_table(table, file, compression="zstd", use_dictionary=texts, column_encoding=deltas)
 
 
@@ -93,7 +93,7 @@ class StoredEvents:
     @cached_property
     def checkpoints(self) -> tuple[Checkpoint, ...]:
         """The trace's hash checkpoints in order; the last one marks the end of the run."""
-        columns = _columns(self.folder / CHECKPOINTS)
+        columns = _read_columns(self.folder / CHECKPOINTS)
         return tuple(
             Checkpoint(*row) for row in zip(columns["number"], columns["time_ns"], columns["chain"], strict=True)
         )
@@ -101,10 +101,10 @@ class StoredEvents:
     @cached_property
     def facts(self) -> tuple[FactLine, ...]:
         """All canonical facts (those included in the digest), in the order in which they were emitted."""
-        columns = _columns(self.folder / FACTS)
+        columns = _read_columns(self.folder / FACTS)
         return tuple(FactLine(*row) for row in zip(columns["number"], columns["time_ns"], columns["line"], strict=True))
 
-    def lines(self, first: int, end: int) -> Sequence[EventLine]:
+    def read_lines(self, first: int, end: int) -> Sequence[EventLine]:
         """Return the stored events numbered from ``first`` up to ``end`` (exclusive)."""
         import pyarrow.parquet as pq
 
@@ -118,12 +118,12 @@ class StoredEvents:
         ]
 
 
-def _columns(path: Path) -> dict[str, list[Any]]:
+def _read_columns(path: Path) -> dict[str, list[Any]]:
     import pyarrow.parquet as pq
 
     with _reject_unreadable(path):
-        found: dict[str, list[Any]] = pq.read_table(path).to_pydict()
-    return found
+        columns: dict[str, list[Any]] = pq.read_table(path).to_pydict()
+    return columns
 
 
 @contextmanager

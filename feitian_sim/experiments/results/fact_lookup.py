@@ -14,14 +14,14 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from feitian_sim.experiments.results.confinement import child
+from feitian_sim.experiments.results.confinement import join_child
 from feitian_sim.kernel import ScenarioError, Unfinished
-from feitian_sim.kernel.measures.columns import view
+from feitian_sim.kernel.measures.columns import create_view
 from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, list_binned_kinds
-from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
+from feitian_sim.kernel.measures.request_latency import has_requests, read_load_names
 from feitian_sim.kernel.measures.tables import Column, open_columns
 from feitian_sim.kernel.measures.unfinished import Violated
-from feitian_sim.runtime.lint import format_names, suggestion
+from feitian_sim.runtime.lint import format_names, format_suggestion
 
 
 class RecordedFact(NamedTuple):
@@ -50,12 +50,12 @@ class FactLookup:
         self._tables = tables
         self._read = dict(tables or {})
 
-    def fact(self, name: str) -> RecordedFact:
+    def resolve_fact(self, name: str) -> RecordedFact:
         """Find a fact by its name, which has the form ``kind:row``."""
         kind, _, row = name.partition(":")
         if kind not in self._kinds:
-            raise ScenarioError(f"no fact of kind {kind!r} happened{suggestion(kind, list(self._kinds))}")
-        count = len(self._columns(kind)["time_s"])
+            raise ScenarioError(f"no fact of kind {kind!r} happened{format_suggestion(kind, list(self._kinds))}")
+        count = len(self._load_columns(kind)["time_s"])
         if not row.isdigit() or int(row) >= count:
             raise ScenarioError(f"{name} names no fact; there are {kind}:0 to {kind}:{count - 1}")
         return RecordedFact(kind, int(row))
@@ -63,7 +63,7 @@ class FactLookup:
     def request(self, name: str) -> RecordedFact:
         """Find a request by its name: ``load:row``, or just ``row`` if that is unambiguous."""
         load, _, row = name.rpartition(":")
-        loads = self.requests()
+        loads = self.list_requests()
         named = [entry for entry in loads if entry.load == load] if load else loads
         if not loads and (binned := self.list_binned_kinds()):
             raise ScenarioError(
@@ -73,7 +73,9 @@ class FactLookup:
         if not loads:
             raise ScenarioError("no request of a load has ended in this run")
         if not named:
-            raise ScenarioError(f"no load {load!r} has requests{suggestion(load, [entry.load for entry in loads])}")
+            raise ScenarioError(
+                f"no load {load!r} has requests{format_suggestion(load, [entry.load for entry in loads])}"
+            )
         found = [entry for entry in named if row.isdigit() and int(row) in entry.rows]
         if len(found) == 1:
             return RecordedFact(found[0].kind, int(row))
@@ -83,13 +85,15 @@ class FactLookup:
         there = "; ".join(f"{entry.rows[0]} to {entry.rows[-1]} of load {entry.load} ({entry.kind})" for entry in named)
         raise ScenarioError(f"request {name} did not happen; the run has requests {there}")
 
-    def requests(self) -> list[RequestRows]:
+    def list_requests(self) -> list[RequestRows]:
         """The requests of each load."""
-        found = []
+        request_rows = []
         for kind in self.request_kinds():
-            loads = loads_of(self._columns(kind))
-            found += [RequestRows(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
-        return found
+            loads = read_load_names(self._load_columns(kind))
+            request_rows += [
+                RequestRows(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load
+            ]
+        return request_rows
 
     def request_kinds(self) -> list[str]:
         """The kinds of facts that end single requests."""
@@ -99,44 +103,46 @@ class FactLookup:
         """The kinds of requests of which the run recorded only histograms."""
         return list_binned_kinds(self._kinds)
 
-    def examples(self) -> list[tuple[str, str]]:
+    def list_examples(self) -> list[tuple[str, str]]:
         """Suggest ``feitian why`` options: a violation, each load's slowest and first failed request, the longest job."""
-        found = []
+        suggestions = []
         if Violated.kind in self._kinds:
-            found.append((f"--fact {Violated.kind}:0", f"the violation: {self._columns(Violated.kind)['text'][0]}"))
-        for load, kind, rows in self.requests():
-            columns = self._columns(kind)
+            suggestions.append(
+                (f"--fact {Violated.kind}:0", f"the violation: {self._load_columns(Violated.kind)['text'][0]}")
+            )
+        for load, kind, rows in self.list_requests():
+            columns = self._load_columns(kind)
             lasted_s = columns["time_s"][rows] - columns["start_s"][rows]
             slowest = int(np.argmax(lasted_s))
             about = f"the slowest of {len(rows)} requests of {load}: {lasted_s[slowest]:.3g} s"
-            found.append((f"--request {load}:{rows[slowest]}", about))
+            suggestions.append((f"--request {load}:{rows[slowest]}", about))
             errors = columns["error"][rows] if "error" in columns else np.full(len(rows), "")
             failed = np.flatnonzero(errors != "")
             if len(failed):
                 about = f"the first of {len(failed)} requests of {load} that failed: {errors[failed[0]]}"
-                found.append((f"--request {load}:{rows[failed[0]]}", about))
+                suggestions.append((f"--request {load}:{rows[failed[0]]}", about))
         if Unfinished.kind in self._kinds:
-            columns = self._columns(Unfinished.kind)
+            columns = self._load_columns(Unfinished.kind)
             waiting = np.flatnonzero((columns["load"] != "") & (columns["what"] != ""))
             for load in sorted(set(columns["load"][waiting])):
                 rows = waiting[columns["load"][waiting] == load]
                 about = f"the first of {len(rows)} requests of {load} that had not ended with the run"
-                found.append((f"--fact {Unfinished.kind}:{rows[0]}", about))
+                suggestions.append((f"--fact {Unfinished.kind}:{rows[0]}", about))
         for kind in (kind for kind, names in self._kinds.items() if {"job", "ran_s"} <= names):
-            columns = self._columns(kind)
+            columns = self._load_columns(kind)
             longest = int(np.argmax(columns["ran_s"]))
             about = f"the longest of {len(columns['job'])} jobs: {columns['ran_s'][longest]:.3g} s after its start"
-            found.append((f"--job {columns['job'][longest]}", about))
-        return found
+            suggestions.append((f"--job {columns['job'][longest]}", about))
+        return suggestions
 
-    def last_about(self, field: str, name: str) -> RecordedFact:
+    def find_last_about(self, field: str, name: str) -> RecordedFact:
         """Return the last fact whose ``field`` equals ``name``; on ties, prefer a fact with a duration."""
         latest: tuple[float, bool, RecordedFact] | None = None
         known: dict[Any, None] = {}
         for kind, names in self._kinds.items():
             if field not in names:
                 continue
-            columns = self._columns(kind)
+            columns = self._load_columns(kind)
             texts = columns[field].astype(str)
             known.update(dict.fromkeys(columns[field].tolist()))
             rows = np.flatnonzero(texts == name)
@@ -163,7 +169,7 @@ class FactLookup:
         paths = sorted(self._folder.glob("*.parquet"))
         return {path.stem: frozenset(pq.ParquetFile(path).schema_arrow.names) for path in paths}
 
-    def _columns(self, kind: str) -> Mapping[str, Column]:
+    def _load_columns(self, kind: str) -> Mapping[str, Column]:
         if kind not in self._read:
-            self._read[kind] = open_columns(child(self._folder, f"{kind}.parquet"))
-        return view(self._read[kind])
+            self._read[kind] = open_columns(join_child(self._folder, f"{kind}.parquet"))
+        return create_view(self._read[kind])

@@ -96,11 +96,11 @@ def measure_job_times(tables: Tables) -> list[JobTimes]:
 
 def read_templates(tables: Tables) -> dict[str, Template]:
     """Return the template of each job of a load."""
-    sent = (tables.column("fuxi.job_sent", name).tolist() for name in ("job", "load", "template"))
+    sent = (tables.read_column("fuxi.job_sent", name).tolist() for name in ("job", "load", "template"))
     templates = {job: Template(load, name) for job, load, name in zip(*sent, strict=True) if load}
     if "job" in tables.columns("odps.query_started"):
         jobs = tables.lookup("odps.query_started", "query", "job")
-        sent = (tables.column("odps.statement_sent", name).tolist() for name in ("query", "load", "name"))
+        sent = (tables.read_column("odps.statement_sent", name).tolist() for name in ("query", "load", "name"))
         templates |= {jobs[query]: Template(load, name) for query, load, name in zip(*sent, strict=True) if query in jobs}
     return templates
 
@@ -117,15 +117,15 @@ class _JobFacts:
         self._started_s = _find_first_s(tables, "fuxi.job_started", "job")
         self._ended_s = _find_first_s(tables, "fuxi.app_ended", "app")
         kind = "fuxi.task_phases"
-        self._phases_s = np.column_stack([tables.column(kind, f"{phase}_s") for phase in PHASES])
-        self._since_s: list[float] = tables.column(kind, "since_s").tolist()
-        self._until_s: list[float] = tables.column(kind, "time_s").tolist()
-        self._tasks = tables.column(kind, "task")
-        self._instances = tables.column(kind, "instances")
-        self._workers = tables.column(kind, "workers")
+        self._phases_s = np.column_stack([tables.read_column(kind, f"{phase}_s") for phase in PHASES])
+        self._since_s: list[float] = tables.read_column(kind, "since_s").tolist()
+        self._until_s: list[float] = tables.read_column(kind, "time_s").tolist()
+        self._tasks = tables.read_column(kind, "task")
+        self._instances = tables.read_column(kind, "instances")
+        self._workers = tables.read_column(kind, "workers")
         # By job, in the order of their start; of those that start together, the longest is first.
         self._periods: defaultdict[str, list[int]] = defaultdict(list)
-        jobs = tables.column(kind, "job").tolist()
+        jobs = tables.read_column(kind, "job").tolist()
         for period in np.lexsort((np.negative(self._until_s), self._since_s)).tolist():
             self._periods[jobs[period]].append(period)
 
@@ -187,6 +187,8 @@ class _JobFacts:
 def _find_first_s(tables: Tables, kind: str, key: str) -> dict[str, float]:
     """Return the time of the first fact of ``kind`` for each value of the column ``key``."""
     first_s: dict[str, float] = {}
-    for name, time_s in zip(tables.column(kind, key).tolist(), tables.column(kind, "time_s").tolist(), strict=True):
+    for name, time_s in zip(
+        tables.read_column(kind, key).tolist(), tables.read_column(kind, "time_s").tolist(), strict=True
+    ):
         first_s.setdefault(name, time_s)
     return first_s

@@ -9,7 +9,7 @@ import fcntl
 import os
 from pathlib import Path
 
-from feitian_sim.experiments.results.confinement import child, open_lock_file, remove
+from feitian_sim.experiments.results.confinement import join_child, open_lock_file, remove
 from feitian_sim.kernel import EnvironmentFailure
 
 
@@ -29,7 +29,7 @@ class FolderLock:
             except BlockingIOError:
                 holder = os.read(descriptor, 64).decode(errors="replace").strip()
                 os.close(descriptor)
-                raise EnvironmentFailure(_in_use(folder, holder)) from None
+                raise EnvironmentFailure(_describe_folder_in_use(folder, holder)) from None
             except OSError:
                 os.close(descriptor)
                 raise
@@ -57,7 +57,7 @@ class FolderLock:
         self._descriptor = -1
 
 
-def _in_use(folder: Path, holder: str) -> str:
+def _describe_folder_in_use(folder: Path, holder: str) -> str:
     who = f" (process {holder})" if holder else ""
     return f"another run{who} is writing to {folder}: wait until it ends, or choose another folder with -o DIR"
 
@@ -65,7 +65,7 @@ def _in_use(folder: Path, holder: str) -> str:
 def is_held(path: Path) -> bool:
     """Whether a process holds the lock at ``path``; does not disturb the process."""
     try:
-        descriptor = os.open(child(path.parent, path.name), os.O_RDONLY | os.O_CLOEXEC)
+        descriptor = os.open(join_child(path.parent, path.name), os.O_RDONLY | os.O_CLOEXEC)
     except OSError:
         return False
     try:

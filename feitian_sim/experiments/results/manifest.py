@@ -97,12 +97,12 @@ def check_format(folder: Path) -> Path:
     return folder
 
 
-def wall_clock() -> str:
+def read_wall_clock() -> str:
     """The present time in UTC, ISO 8601."""
     return datetime.now(UTC).isoformat(timespec="milliseconds")
 
 
-def total_digest(digests: Sequence[str]) -> str:
+def combine_digests(digests: Sequence[str]) -> str:
     """Combine run digests, in order, into the experiment's digest; a single digest is returned unchanged."""
     if len(digests) == 1:
         return digests[0]
@@ -110,19 +110,19 @@ def total_digest(digests: Sequence[str]) -> str:
 
 
 @cache
-def versions() -> dict[str, str]:
+def read_versions() -> dict[str, str]:
     """Return the installed versions of this package and its dependencies, cached per process."""
-    found = {}
+    installed = {}
     for name in ("feitian-sim", *PACKAGES):
         try:
-            found[name] = metadata.version(name)
+            installed[name] = metadata.version(name)
         except metadata.PackageNotFoundError:
             continue
-    return found
+    return installed
 
 
 @cache
-def source_revision() -> dict[str, Any]:
+def read_source_revision() -> dict[str, Any]:
     """Return the git commit and dirty flag of the running code; empty outside a git checkout.
 
     The result is cached, because a process imports its code only once.
@@ -130,13 +130,13 @@ def source_revision() -> dict[str, Any]:
     here = Path(__file__).resolve().parents[2]
     if not (here / ".git").exists():
         return {}
-    commit = _git(here, "rev-parse", "HEAD")
+    commit = _run_git(here, "rev-parse", "HEAD")
     if not commit:
         return {}
-    return {"git_sha": commit, "git_dirty": bool(_git(here, "status", "--porcelain", "--untracked-files=no"))}
+    return {"git_sha": commit, "git_dirty": bool(_run_git(here, "status", "--porcelain", "--untracked-files=no"))}
 
 
-def _git(folder: Path, *arguments: str) -> str:
+def _run_git(folder: Path, *arguments: str) -> str:
     try:
         done = subprocess.run(
             ["git", "-C", str(folder), *arguments], capture_output=True, text=True, timeout=10, check=False
@@ -147,18 +147,18 @@ def _git(folder: Path, *arguments: str) -> str:
 
 
 @cache
-def machine() -> dict[str, Any]:
+def read_machine_info() -> dict[str, Any]:
     """The machine and interpreter of this process."""
     return {
         "python": platform.python_version(),
         "implementation": platform.python_implementation(),
         "platform": platform.platform(),
-        "processor": _cpu(),
+        "processor": _read_cpu_model(),
         "cpus": os.cpu_count(),
     }
 
 
-def _cpu() -> str:
+def _read_cpu_model() -> str:
     try:
         text = Path("/proc/cpuinfo").read_text(encoding="utf-8")
     except OSError:
@@ -167,7 +167,7 @@ def _cpu() -> str:
     return next(names, platform.processor())
 
 
-def file_hashes(folder: Path, index: str = MANIFEST) -> dict[str, dict[str, Any]]:
+def hash_files(folder: Path, index: str = MANIFEST) -> dict[str, dict[str, Any]]:
     """Size and SHA-256 of every file under a folder except the ``index`` that lists them, by relative path."""
     paths = sorted(path for path in folder.rglob("*") if path.is_file() and path != folder / index)
     return {path.relative_to(folder).as_posix(): describe_file(path) for path in paths}
@@ -175,7 +175,7 @@ def file_hashes(folder: Path, index: str = MANIFEST) -> dict[str, dict[str, Any]
 
 def describe_file(path: Path) -> dict[str, Any]:
     """Return the size in ``bytes`` and the ``sha256`` of a file, as a manifest lists them."""
-    return {"bytes": path.stat().st_size, "sha256": file_hash(path)}
+    return {"bytes": path.stat().st_size, "sha256": hash_file(path)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,13 +189,13 @@ class Setup:
     has_incident: bool = False
 
 
-def file_hash(path: Path) -> str:
+def hash_file(path: Path) -> str:
     """SHA-256 of a file."""
     with path.open("rb") as file:
         return file_digest(file, "sha256").hexdigest()
 
 
-def command_line() -> str:
+def format_command_line() -> str:
     """The command of this process, as typed in a shell."""
     given = sys.argv
     name = Path(given[0]).name if given else "feitian"
@@ -203,24 +203,24 @@ def command_line() -> str:
     return shlex.join([program, *given[1:]])
 
 
-def document(*, status: str, started: str, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
+def build_manifest(*, status: str, started: str, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
     """Build the manifest of an experiment that started at the :func:`wall_clock` time ``started``."""
     return {
         "schema_version": RESULTS_FORMAT,
         "status": status,
         **about,
-        "digest": total_digest([record.digest for record in records]) if records else "",
+        "digest": combine_digests([record.digest for record in records]) if records else "",
         "digests": [record.digest for record in records],
         "events": sum(record.events for record in records),
         "runs_finished": [
             {key: value for key, value in asdict(run).items() if key not in ("metrics", "idle_totals")} for run in records
         ],
         "wall_start": started,
-        "wall_end": wall_clock(),
+        "wall_end": read_wall_clock(),
         "cpu_seconds": round(sum(record.cpu_seconds for record in records), 3),
-        "command": command_line(),
+        "command": format_command_line(),
         "environment": {"PYTHONHASHSEED": os.environ.get("PYTHONHASHSEED", "")},
-        **machine(),
-        "versions": versions(),
-        **source_revision(),
+        **read_machine_info(),
+        "versions": read_versions(),
+        **read_source_revision(),
     }

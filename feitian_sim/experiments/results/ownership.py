@@ -8,8 +8,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.results.confinement import folders_with, join_inside, list_files, remove_files
-from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, describe_file, file_hash
+from feitian_sim.experiments.results.confinement import join_inside, list_files, list_folders_with, remove_files
+from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, describe_file, hash_file
 
 #: The console of run 0.
 CONSOLE_FILE = "console.html"
@@ -54,7 +54,7 @@ def read_recorded_hashes(folder: Path) -> dict[str, str]:
 def read_task_files(folder: Path) -> dict[str, dict[str, Any]]:
     """Return the ``bytes`` and ``sha256`` of each file as a finished task of a study wrote it, by relative path."""
     files: dict[str, dict[str, Any]] = {}
-    for task in folders_with(folder / "runs", "DONE"):
+    for task in list_folders_with(folder / "runs", "DONE"):
         prefix = task.relative_to(folder).as_posix()
         with suppress(*_MALFORMED):
             files |= {
@@ -71,7 +71,7 @@ def list_own_files(folder: Path) -> list[str]:
     return [
         name
         for name in list_files(folder)
-        if _UNHASHED.fullmatch(name) or (name in hashes and hashes[name] == file_hash(join_inside(folder, name)))
+        if _UNHASHED.fullmatch(name) or (name in hashes and hashes[name] == hash_file(join_inside(folder, name)))
     ]
 
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.experiments.results.confinement import join_inside
-from feitian_sim.experiments.results.manifest import file_hash
+from feitian_sim.experiments.results.manifest import hash_file
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import read_measured_value
 from feitian_sim.kernel import EnvironmentFailure
@@ -30,7 +30,7 @@ from feitian_sim.kernel.measures.diagnostic import (
 )
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import open_columns, read_columns
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -57,7 +57,7 @@ class StudyFolder:
     @cached_property
     def manifest(self) -> dict[str, Any]:
         """The manifest, which records the command, inputs and package versions that produced the results."""
-        return self._files.json("manifest.json")
+        return self._files.parse_json("manifest.json")
 
     @property
     def name(self) -> str:
@@ -127,7 +127,7 @@ class StudyFolder:
 
         self._files.check_folder()
         if kind not in self.kinds:
-            raise KeyError(f"no fact of kind {kind!r} happened{suggestion(kind, self.kinds)}")
+            raise KeyError(f"no fact of kind {kind!r} happened{format_suggestion(kind, self.kinds)}")
         frames, is_single = [], self.is_single
         for folder, variant in self._variants.items():
             if (path := join_inside(folder, "facts", f"{kind}.parquet")).is_file():
@@ -169,7 +169,7 @@ class StudyFolder:
 
     def _check_hash(self, path: Path) -> None:
         about = self.manifest.get("files", {}).get(path.relative_to(self.directory.absolute()).as_posix())
-        if about and about["sha256"] != file_hash(path):
+        if about and about["sha256"] != hash_file(path):
             raise EnvironmentFailure(f"{path} has changed since the run: `feitian resume` simulates that run again")
 
 
@@ -186,7 +186,7 @@ class Results(StudyFolder):
     @cached_property
     def document(self) -> dict[str, Any]:
         """The summary over all runs, as in summary.json."""
-        return self._files.json("summary.json")
+        return self._files.parse_json("summary.json")
 
     @property
     def runs(self) -> int:
@@ -240,7 +240,7 @@ class Results(StudyFolder):
         """The tidy table: run, metric, value, unit."""
         import pandas as pd
 
-        return pd.read_csv(StringIO(self._files.text("summary.csv")))
+        return pd.read_csv(StringIO(self._files.get_text("summary.csv")))
 
     def table(self, kind: str) -> pd.DataFrame:
         """The same as :meth:`facts`."""
@@ -250,7 +250,7 @@ class Results(StudyFolder):
         """Return one run's facts as ``Tables``, the input format of metric functions."""
         folder = self.run_folders[run]
         self._files.check_folder()
-        about = _json(folder / "summary.json")
+        about = _read_json(folder / "summary.json")
 
         def read(kind: str) -> Mapping[str, Any]:
             self._files.check_folder()
@@ -265,9 +265,9 @@ class FileSnapshot:
 
     def __init__(self, directory: Path, names: tuple[str, ...]) -> None:
         self._directory = directory.absolute()
-        self._texts = {name: _text(path) for name in names if (path := self._directory / name).is_file()}
+        self._texts = {name: _read_text(path) for name in names if (path := self._directory / name).is_file()}
 
-    def text(self, name: str) -> str:
+    def get_text(self, name: str) -> str:
         """The content of a text file."""
         if name not in self._texts:
             raise EnvironmentFailure(
@@ -275,16 +275,16 @@ class FileSnapshot:
             )
         return self._texts[name]
 
-    def json(self, name: str) -> dict[str, Any]:
+    def parse_json(self, name: str) -> dict[str, Any]:
         """The content of a JSON file."""
-        return _document(self._directory / name, self.text(name))
+        return _parse_json_object(self._directory / name, self.get_text(name))
 
     def check_folder(self) -> None:
         """Check that the folder still holds the results that were opened."""
         path = self._directory / "manifest.json"
         if not path.is_file():
             raise EnvironmentFailure(f"{self._directory} no longer exists: run the scenario again")
-        mine, there = (manifest.get("digest") for manifest in (self.json("manifest.json"), _json(path)))
+        mine, there = (manifest.get("digest") for manifest in (self.parse_json("manifest.json"), _read_json(path)))
         if mine != there:
             raise EnvironmentFailure(
                 f"{self._directory} has changed since it was opened (digest {there}, not {mine}): "
@@ -293,20 +293,20 @@ class FileSnapshot:
             )
 
 
-def _json(path: Path) -> dict[str, Any]:
+def _read_json(path: Path) -> dict[str, Any]:
     if not path.is_file():
         raise EnvironmentFailure(f"{path.parent} has no {path.name}, so the result is incomplete: run the scenario again")
-    return _document(path, _text(path))
+    return _parse_json_object(path, _read_text(path))
 
 
-def _text(path: Path) -> str:
+def _read_text(path: Path) -> str:
     try:
         return path.read_text(encoding="utf-8")
     except (OSError, ValueError) as error:
         raise EnvironmentFailure(f"{path} cannot be read: {error}") from None
 
 
-def _document(path: Path, text: str) -> dict[str, Any]:
+def _parse_json_object(path: Path, text: str) -> dict[str, Any]:
     try:
         document = json.loads(text)
     except ValueError as error:

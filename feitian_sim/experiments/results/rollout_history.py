@@ -77,23 +77,23 @@ class OpenGate(_Entry):
     offline: tuple[str, ...]
 
 
-def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
+def list_rollouts(tables: Tables) -> tuple[RolloutHistory, ...]:
     """The rollouts of a run in order, including rejected ones."""
-    ended = {row["rollout"]: row for row in fact_rows(tables, "dayu.rollout_ended")}
-    pauses = {row["rollout"]: row for row in fact_rows(tables, "dayu.pause_changed")}
-    found = []
-    for started in fact_rows(tables, "dayu.rollout_started"):
+    ended = {row["rollout"]: row for row in list_fact_rows(tables, "dayu.rollout_ended")}
+    pauses = {row["rollout"]: row for row in list_fact_rows(tables, "dayu.pause_changed")}
+    histories = []
+    for started in list_fact_rows(tables, "dayu.rollout_started"):
         number = started["rollout"]
         end, pause = ended.get(number, {}), pauses.get(number, {})
-        batches = _batches(tables, number, end.get("time_s", inf))
+        batches = _list_batches(tables, number, end.get("time_s", inf))
         is_paused = not end and pause.get("is_paused", False)
         paused_by = "the operator's command"
         if is_paused and pause["is_at_gate"]:
             alarms = batches[-1].found
             paused_by = f"the gate, which found {alarms}" if alarms else "the operator's answer at the gate"
-        found.append(
+        histories.append(
             RolloutHistory(
-                versions=_versions(started["versions"]),
+                versions=_parse_versions(started["versions"]),
                 started_s=started["time_s"],
                 ended_s=end.get("time_s"),
                 outcome=end.get("outcome", "paused" if is_paused else "in progress"),
@@ -103,50 +103,53 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
                 batches=batches,
             )
         )
-    for row in fact_rows(tables, "dayu.rollout_rejected"):
+    for row in list_fact_rows(tables, "dayu.rollout_rejected"):
         at_s = row["time_s"]
-        found.append(
+        histories.append(
             RolloutHistory(
-                versions=_versions(row["versions"]),
+                versions=_parse_versions(row["versions"]),
                 started_s=at_s,
                 ended_s=at_s,
                 outcome="rejected",
                 reason=row["reason"],
             )
         )
-    return tuple(sorted(found, key=lambda rollout: rollout.started_s))
+    return tuple(sorted(histories, key=lambda rollout: rollout.started_s))
 
 
 def open_gate(tables: Tables) -> OpenGate | None:
     """Return the rollout gate that was waiting for operator approval when the run ended, or None."""
-    waits = fact_rows(tables, "dayu.gate_waits")
+    waits = list_fact_rows(tables, "dayu.gate_waits")
     if not waits:
         return None
     last = waits[-1]
-    offline = dict.fromkeys(row["machine"] for row in fact_rows(tables, "dayu.node_offline"))
-    for row in fact_rows(tables, "dayu.node_back"):
+    offline = dict.fromkeys(row["machine"] for row in list_fact_rows(tables, "dayu.node_offline"))
+    for row in list_fact_rows(tables, "dayu.node_back"):
         offline.pop(row["machine"], None)
     return OpenGate(
-        at_s=last["time_s"], batch=_batches(tables, last["rollout"], inf)[-1], found=last["found"], offline=tuple(offline)
+        at_s=last["time_s"],
+        batch=_list_batches(tables, last["rollout"], inf)[-1],
+        found=last["found"],
+        offline=tuple(offline),
     )
 
 
-def gates_evaluated(tables: Tables) -> int:
+def count_evaluated_gates(tables: Tables) -> int:
     """Return the number of rollout health gates that were evaluated."""
-    return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_evaluated")})
+    return len({(row["rollout"], row["place"]) for row in list_fact_rows(tables, "dayu.gate_evaluated")})
 
 
-def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, ...]:
-    evaluated = {row["place"]: row for row in fact_rows(tables, "dayu.gate_evaluated") if row["rollout"] == rollout}
-    waits = {row["place"]: row for row in fact_rows(tables, "dayu.gate_waits") if row["rollout"] == rollout}
-    ordered = [row for row in fact_rows(tables, "dayu.batch_started") if row["rollout"] == rollout]
+def _list_batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, ...]:
+    evaluated = {row["place"]: row for row in list_fact_rows(tables, "dayu.gate_evaluated") if row["rollout"] == rollout}
+    waits = {row["place"]: row for row in list_fact_rows(tables, "dayu.gate_waits") if row["rollout"] == rollout}
+    ordered = [row for row in list_fact_rows(tables, "dayu.batch_started") if row["rollout"] == rollout]
     machines = _Machines(tables)
-    found = []
+    histories = []
     for row, following in zip(ordered, [*ordered[1:], {"time_s": end_s, "is_rollback": True}], strict=True):
         # A rollback has no gates.
         place = -1 if row["is_rollback"] else row["place"]
         gate = evaluated.get(place) or waits.get(place) or {}
-        found.append(
+        histories.append(
             BatchHistory(
                 role=row["role"],
                 version=row["version"],
@@ -160,7 +163,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
                 **machines.count_upgraded(row, following),
             )
         )
-    return tuple(found)
+    return tuple(histories)
 
 
 class _Machines:
@@ -169,18 +172,18 @@ class _Machines:
     def __init__(self, tables: Tables) -> None:
         # By role, packages included.
         self._first: dict[str, str] = {}
-        for row in fact_rows(tables, "dayu.role_listed"):
+        for row in list_fact_rows(tables, "dayu.role_listed"):
             self._first[row["role"]] = self._first[row["role"].partition(".")[0] + PACKAGE] = row["version"]
         # By machine and role: times and versions, empty for a process that did not start.
         self._installed: dict[tuple[str, str], list[tuple[float, str]]] = {}
-        for row in fact_rows(tables, "dayu.installed"):
+        for row in list_fact_rows(tables, "dayu.installed"):
             version = "" if row["error"] else row["version"]
             self._installed.setdefault((row["machine"], row["role"]), []).append((row["time_s"], version))
-        for row in fact_rows(tables, "dayu.package_fetched"):
+        for row in list_fact_rows(tables, "dayu.package_fetched"):
             module, _, version = row["package"].rpartition("-")
             self._installed.setdefault((row["machine"], module + PACKAGE), []).append((row["time_s"], version))
-        changes = [(row["time_s"], row["machine"], True) for row in fact_rows(tables, "dayu.node_offline")]
-        changes += [(row["time_s"], row["machine"], False) for row in fact_rows(tables, "dayu.node_back")]
+        changes = [(row["time_s"], row["machine"], True) for row in list_fact_rows(tables, "dayu.node_offline")]
+        changes += [(row["time_s"], row["machine"], False) for row in list_fact_rows(tables, "dayu.node_back")]
         self._offline = sorted(changes)
 
     def count_upgraded(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
@@ -216,12 +219,12 @@ def format_upgraded_count(batches: Sequence[BatchHistory]) -> str:
     return f"{machines if got == machines else f'{got} of {machines}'}{f', {offline} offline' if offline else ''}"
 
 
-def _versions(text: str) -> dict[str, str]:
+def _parse_versions(text: str) -> dict[str, str]:
     """Parse text such as ``nuwa 1.1, pangu 1.1`` into a mapping from module to version."""
     return dict(item.split(" ") for item in text.split(", ") if item)
 
 
-def fact_rows(tables: Tables, kind: str) -> list[dict[str, Any]]:
+def list_fact_rows(tables: Tables, kind: str) -> list[dict[str, Any]]:
     """Return the facts of one kind as dicts keyed by column name."""
     columns = tables.columns(kind)
     lists = [column.tolist() for column in columns.values()]

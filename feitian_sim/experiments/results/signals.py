@@ -23,7 +23,7 @@ class Terminated(KeyboardInterrupt):
 
 
 @contextmanager
-def interruptible() -> Iterator[None]:
+def raise_on_signals() -> Iterator[None]:
     """Make SIGTERM raise Terminated and Ctrl-C raise KeyboardInterrupt inside the block (main thread only)."""
     if threading.current_thread() is not threading.main_thread():
         yield
@@ -45,13 +45,13 @@ def interruptible() -> Iterator[None]:
 def raise_if_requested() -> None:
     """Raise the exception for a signal received earlier, in case simulated code swallowed it."""
     if _requested:
-        raise _error(_requested[0])
+        raise _create_interrupt(_requested[0])
 
 
 def _interrupt(number: int, frame: FrameType | None) -> None:
     _requested.append(number)
-    raise _error(number)
+    raise _create_interrupt(number)
 
 
-def _error(number: int) -> KeyboardInterrupt:
+def _create_interrupt(number: int) -> KeyboardInterrupt:
     return Terminated("SIGTERM") if number == signal.SIGTERM else KeyboardInterrupt("Ctrl-C")

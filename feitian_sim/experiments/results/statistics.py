@@ -12,7 +12,7 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
 
 CONFIDENCE = 0.95
 
@@ -40,21 +40,21 @@ def mean(values: Sequence[float]) -> float:
     """
     found = math.fsum(values) / len(values)
     if any(isinstance(value, AtLeast) for value in values):
-        return AtLeast(found, math.fsum(map(upper_bound, values)) / len(values))
+        return AtLeast(found, math.fsum(map(get_upper_bound, values)) / len(values))
     return found
 
 
-def interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[float, float] | None:
+def compute_confidence_interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[float, float] | None:
     """Confidence interval of the mean; None for fewer than two values or values that are not finite.
 
     Where values are lower bounds, it extends to their upper bounds: to infinity when these are not known.
     """
     if len(values) < 2 or not all(map(math.isfinite, values)):
         return None
-    highest = list(map(upper_bound, values))
+    highest = list(map(get_upper_bound, values))
     if highest != list(values):
-        low, _ = interval(list(map(float, values)), confidence) or (math.nan, math.nan)
-        above = interval(highest, confidence)
+        low, _ = compute_confidence_interval(list(map(float, values)), confidence) or (math.nan, math.nan)
+        above = compute_confidence_interval(highest, confidence)
         return low, math.inf if above is None else above[1]
     centre = float(mean(values))
     variance = math.fsum((value - centre) ** 2 for value in values) / (len(values) - 1)
@@ -66,7 +66,7 @@ def interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[f
     return (centre - half, centre + half)
 
 
-def over_runs(runs: Sequence[Mapping[str, float]], units: Mapping[str, str]) -> list[Estimate]:
+def estimate_over_runs(runs: Sequence[Mapping[str, float]], units: Mapping[str, str]) -> list[Estimate]:
     """Return the mean and confidence interval of every metric, in order of first appearance."""
     names = dict.fromkeys(name for values in runs for name in values)
     return [_estimate(name, units.get(name, ""), [values[name] for values in runs if name in values]) for name in names]
@@ -87,7 +87,7 @@ def compute_metric_interval(name: str, values: Sequence[float]) -> tuple[float, 
     Student's interval of a few skewed values reaches beyond the range. The true mean does not, so the cut loses no
     coverage. A metric that has a negative value has no lower limit.
     """
-    low_high = interval(values)
+    low_high = compute_confidence_interval(values)
     if low_high is None:
         return None
     low, high = low_high
@@ -99,17 +99,17 @@ def compute_metric_interval(name: str, values: Sequence[float]) -> tuple[float, 
 
 
 def _is_share(name: str) -> bool:
-    from feitian_sim.scenario.metrics import library
+    from feitian_sim.scenario.metrics import build_metric_table
 
     try:
-        metric, statistic = library().split(name)
+        metric, statistic = build_metric_table().split(name)
     except ValueError:
         return False
     is_ratio_of_losses = metric.category in ("loss", "failure") and metric.unit == "ratio"
     return (metric.category == "share" or is_ratio_of_losses) and statistic not in ("count", "open")
 
 
-def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
+def compute_wilson_interval(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
     """Return Wilson's score interval for a proportion (JASA 22, 1927).
 
     With no hits, the upper bound is 3/n, by the rule of three.
@@ -120,5 +120,5 @@ def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[floa
         return (0.0, edge) if hits == 0 else (1.0 - edge, 1.0)
     from scipy.stats import binomtest  # over a second of import
 
-    found = binomtest(hits, trials).proportion_ci(confidence, method="wilson")
-    return float(found.low), float(found.high)
+    bounds = binomtest(hits, trials).proportion_ci(confidence, method="wilson")
+    return float(bounds.low), float(bounds.high)

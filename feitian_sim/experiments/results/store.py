@@ -20,18 +20,18 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.confinement import (
     check_tree,
-    child,
-    folders_with,
+    join_child,
     join_inside,
     link,
     list_files,
+    list_folders_with,
     make_folder,
     move,
     remove,
     remove_files,
 )
 from feitian_sim.experiments.results.lock import FolderLock
-from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, check_format, file_hash
+from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, check_format, hash_file
 from feitian_sim.experiments.results.ownership import (
     is_presentation,
     is_run_result,
@@ -56,10 +56,10 @@ class StagedFolder:
 
     def __init__(self, final: Path) -> None:
         self._root = final.parent
-        self.final = child(self._root, final.name)
-        self.path = child(self._root, f".{final.name}.partial")
-        self._replaced = child(self._root, f".{final.name}.replaced")
-        self.interrupted = child(self._root, f"{final.name}.interrupted")
+        self.final = join_child(self._root, final.name)
+        self.path = join_child(self._root, f".{final.name}.partial")
+        self._replaced = join_child(self._root, f".{final.name}.replaced")
+        self.interrupted = join_child(self._root, f"{final.name}.interrupted")
         #: Where the folder was moved to; None until then.
         self.placed: Path | None = None
         #: The earlier folders whose runs were taken over.
@@ -68,7 +68,7 @@ class StagedFolder:
         self.set_aside: dict[Path, str] = {}
 
     @staticmethod
-    def final_name(folder: Path) -> str:
+    def derive_final_name(folder: Path) -> str:
         """Return the name that a partial, interrupted or complete results folder has when it is complete."""
         name = folder.name.removesuffix(".interrupted")
         return name[1:].removesuffix(".partial") if name.startswith(".") and name.endswith(".partial") else name
@@ -100,7 +100,7 @@ class StagedFolder:
     def _clear_working_folder(self, sources: Mapping[str, bytes]) -> None:
         names = list_files(self.path)
         kept = set(sources)
-        if self.path not in self._reused and folders_with(self.path, "DONE"):
+        if self.path not in self._reused and list_folders_with(self.path, "DONE"):
             self._link_aside(self.path, names, _EARLIER_RESULTS)
         else:
             copies = {name for name in kept.intersection(names) if (self.path / name).read_bytes() == sources[name]}
@@ -109,7 +109,7 @@ class StagedFolder:
         remove_files(self.path, [name for name in names if name not in kept])
 
     def _reserve_aside_name(self, description: str) -> str:
-        paths = (child(self._root, f"{self.final.name}.earlier-{number}") for number in count(1))
+        paths = (join_child(self._root, f"{self.final.name}.earlier-{number}") for number in count(1))
         path = next(path for path in paths if not path.exists())
         self.set_aside[path] = description
         return path.name
@@ -130,7 +130,7 @@ class StagedFolder:
         displaced = []
         for name in list_user_files(earlier):
             current = join_inside(self.path, name)
-            if current.is_file() and file_hash(current) == file_hash(earlier / name):
+            if current.is_file() and hash_file(current) == hash_file(earlier / name):
                 continue
             is_misleading = is_run_result(name) or (is_presentation(name) and not has_same_results)
             if is_misleading or not link(earlier, self.path, name):
@@ -181,7 +181,7 @@ def stage_folder(
     EnvironmentFailure when the folder is in use, cannot be written, or when the disk is full.
     """
     root = root.absolute()
-    folder = StagedFolder(child(root, folder_name))
+    folder = StagedFolder(join_child(root, folder_name))
     with wrap_os_errors(folder.final):
         probe(root)
         lock = FolderLock(root / f".{folder_name}.lock")
@@ -192,7 +192,7 @@ def stage_folder(
         try:
             yield folder
         finally:
-            if not folders_with(folder.path, "DONE"):
+            if not list_folders_with(folder.path, "DONE"):
                 remove(root, folder.path.name)
     finally:
         lock.release()
@@ -257,7 +257,7 @@ def is_results_folder(path: Path) -> bool:
 def _describe_flushed_tables(path: Path) -> str:
     """Return a note on the tables of unfinished runs of the results folder ``path``, or of one inside it; or ""."""
     staged = (path, path.parent / f".{path.name}.partial", *sorted(path.glob(".*.partial")))
-    runs = [run for folder in staged for run in folders_with(folder / "runs", "facts")]
+    runs = [run for folder in staged for run in list_folders_with(folder / "runs", "facts")]
     found = [run / "facts" for run in runs if run.name.startswith(".run=")]
     if not found:
         return ""
@@ -279,7 +279,7 @@ def locate(path: Path) -> Path:
         raise EnvironmentFailure(f"{path}: there is no such results folder{_describe_flushed_tables(path)}")
     inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
-        return check_format(check_tree(child(path, inside[0].name)))
+        return check_format(check_tree(join_child(path, inside[0].name)))
     if not inside:
         raise EnvironmentFailure(
             f"{path} is not a results folder: it has no manifest.json{_describe_flushed_tables(path)}"

@@ -9,10 +9,10 @@ from typing import Any
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, find_data_file, is_plain_name
 from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, load
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.loader import find_local_imports
-from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level, use_replay_trust
+from feitian_sim.trust import NEEDS_TRUST, Trust, get_trust_level, use_replay_trust
 
 
 def read_input_files(inputs: Mapping[str, Path]) -> dict[str, bytes]:
@@ -34,9 +34,9 @@ def read_plugin_files(parts: Iterable[OwnPart]) -> dict[str, bytes]:
     return contents
 
 
-def input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
+def list_input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
     """Return the extra data folders for a replay; the ``recorded`` folders count only with ``--trust``."""
-    return (folder / INPUTS, *(recorded if trust_level() is Trust.ALL else ()))
+    return (folder / INPUTS, *(recorded if get_trust_level() is Trust.ALL else ()))
 
 
 @use_replay_trust()
@@ -49,8 +49,8 @@ def load_stored(
     ``recorded`` and ``inputs`` are the original run's data folders and input files, as claimed by the folder. Raises
     ScenarioProblems with the problems of all points, including everything that needs ``--trust``.
     """
-    folders = input_dirs(path.parent, recorded)
-    problems = list(_only_in_recorded(path, data_dirs(folders), recorded, inputs))
+    folders = list_input_dirs(path.parent, recorded)
+    problems = list(_check_recorded_inputs(path, list_data_dirs(folders), recorded, inputs))
     loaded = []
     for overrides in points:
         try:
@@ -62,7 +62,7 @@ def load_stored(
     return loaded
 
 
-def _only_in_recorded(
+def _check_recorded_inputs(
     path: Path, folders: Sequence[Path], recorded: Sequence[Path], inputs: Iterable[str]
 ) -> Iterator[Problem]:
     """Yield a problem for each input file that a replay can reach only with ``--trust``, without opening it."""

@@ -16,14 +16,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.results.confinement import text_file, write_file
+from feitian_sim.experiments.results.confinement import open_atomic_text, write_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, find_always_idle, list_reported
-from feitian_sim.experiments.results.statistics import Estimate, mean, over_runs
+from feitian_sim.experiments.results.statistics import Estimate, estimate_over_runs, mean
 from feitian_sim.kernel.measures.metric import AtLeast, Metric, without_kind
 from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
 from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
 from feitian_sim.scenario.expectations import Expectation, Outcome
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 
 CSV_COLUMNS = ("run", "metric", "value", "unit", "at_least")
 
@@ -63,7 +63,7 @@ class Summary:
         """Whether every expectation held, and no invariant was violated."""
         return not self.violation and all(verdict.held for verdict in self.verdicts)
 
-    def document(self, definitions: Mapping[str, str]) -> dict[str, Any]:
+    def dump(self, definitions: Mapping[str, str]) -> dict[str, Any]:
         """The content of summary.json."""
         return {
             "schema_version": SCHEMA_VERSION,
@@ -73,18 +73,18 @@ class Summary:
             "runs": self.runs,
             "digest": self.digest,
             "metrics": [
-                metric_row(estimate) | {"definition": definitions.get(estimate.name, "")} for estimate in self.metrics
+                dump_estimate(estimate) | {"definition": definitions.get(estimate.name, "")} for estimate in self.metrics
             ],
-            "expectations": [expectation_row(verdict) for verdict in self.verdicts],
+            "expectations": [dump_verdict(verdict) for verdict in self.verdicts],
         }
 
 
 def evaluate_expectations(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
     """Evaluate each of the scenario's expectations on every run."""
-    return tuple(_verdict(expectation, records) for expectation in expectations)
+    return tuple(_judge_expectation(expectation, records) for expectation in expectations)
 
 
-def _verdict(expectation: Expectation, records: Sequence[RunRecord]) -> Verdict:
+def _judge_expectation(expectation: Expectation, records: Sequence[RunRecord]) -> Verdict:
     shortfalls = [find_shortfall(record.shortfalls, expectation.metric) for record in records]
     outcomes = [
         expectation.check(record.metrics) if shortfall is None else Outcome(expectation, None, held=False, failed=False)
@@ -112,7 +112,7 @@ class _ByName(dict[str, str]):
     """Maps value names to units or definitions. It also knows names with a machine kind, and those of plug-ins."""
 
     def __init__(self, metrics: Sequence[Metric], describe: Callable[[Metric, str], str]) -> None:
-        super().__init__({name: describe(metric, name) for metric in metrics for name in metric.names()})
+        super().__init__({name: describe(metric, name) for metric in metrics for name in metric.list_value_names()})
         self._describe = describe
 
     def get(self, name: str, default: str = "") -> str:  # type: ignore[override]
@@ -133,29 +133,29 @@ def _get_definition(metric: Metric, _name: str) -> str:
     return metric.definition
 
 
-def units_of(metrics: Sequence[Metric]) -> dict[str, str]:
+def index_units(metrics: Sequence[Metric]) -> dict[str, str]:
     """Unit of every value that the metrics may have, by name."""
-    return _ByName(metrics, Metric.unit_of)
+    return _ByName(metrics, Metric.get_value_unit)
 
 
-def definitions_of(metrics: Sequence[Metric]) -> dict[str, str]:
+def index_definitions(metrics: Sequence[Metric]) -> dict[str, str]:
     """Definition of every value that the metrics may have, by name."""
     return _ByName(metrics, _get_definition)
 
 
-def estimates(records: Sequence[RunRecord], units: Mapping[str, str]) -> tuple[Estimate, ...]:
+def estimate_metrics(records: Sequence[RunRecord], units: Mapping[str, str]) -> tuple[Estimate, ...]:
     """Return each metric's mean and confidence interval over the runs."""
     idle = find_always_idle(records)
-    return tuple(replace(each, is_idle=each.name in idle) for each in over_runs(list_reported(records), units))
+    return tuple(replace(each, is_idle=each.name in idle) for each in estimate_over_runs(list_reported(records), units))
 
 
-def metric_row(estimate: Estimate) -> dict[str, Any]:
+def dump_estimate(estimate: Estimate) -> dict[str, Any]:
     """Convert a metric's estimate to a JSON-serializable dict."""
-    low_high = None if estimate.interval is None else [plain(bound) for bound in estimate.interval]
+    low_high = None if estimate.interval is None else [dump_number(bound) for bound in estimate.interval]
     return {
         "name": estimate.name,
-        "label": library().label(estimate.name, runs=estimate.runs),
-        "value": plain(estimate.value),
+        "label": build_metric_table().label(estimate.name, runs=estimate.runs),
+        "value": dump_number(estimate.value),
         "at_least": isinstance(estimate.value, AtLeast),
         "unit": estimate.unit,
         "interval": low_high,
@@ -170,13 +170,13 @@ def read_measured_value(row: Mapping[str, Any]) -> float | None:
     return value if value is None or not row["at_least"] else AtLeast(value)
 
 
-def expectation_row(verdict: Verdict) -> dict[str, Any]:
+def dump_verdict(verdict: Verdict) -> dict[str, Any]:
     """Convert an expectation's verdict to a JSON-serializable dict."""
     return {
         "text": verdict.text,
         "metric": verdict.metric,
         "ok": verdict.held,
-        "value": None if verdict.found is None else plain(verdict.found),
+        "value": None if verdict.found is None else dump_number(verdict.found),
         "at_least": isinstance(verdict.found, AtLeast),
         "unit": verdict.unit,
         "runs_held": verdict.runs_held,
@@ -197,7 +197,7 @@ def read_verdict(row: Mapping[str, Any]) -> Verdict:
     )
 
 
-def plain(value: float) -> float | int | None:
+def dump_number(value: float) -> float | int | None:
     """Convert a number for JSON: whole numbers become ints, and infinity and NaN become None."""
     if not math.isfinite(value):
         return None
@@ -216,14 +216,14 @@ def write_csv(
 
     For a sweep, ``axes`` names the extra columns and ``values`` holds each record's values for them.
     """
-    with text_file(path.parent, path.name) as file:
+    with open_atomic_text(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow((*axes, *CSV_COLUMNS))
         for number, record in enumerate(records):
             point = values[number] if values else ()
             for name, value in record.values.items():
                 writer.writerow(
-                    (*point, record.run, name, plain(value), units.get(name, ""), int(isinstance(value, AtLeast)))
+                    (*point, record.run, name, dump_number(value), units.get(name, ""), int(isinstance(value, AtLeast)))
                 )
 
 

@@ -18,16 +18,16 @@ from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError, 
 
 from feitian_sim.dayu.config import Answer, DayuConfig
 from feitian_sim.dayu.plan import Batch
-from feitian_sim.experiments.results.confinement import check_tree, child, write_file
+from feitian_sim.experiments.results.confinement import check_tree, join_child, write_file
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.ownership import discard_results
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.rollout_history import (
     OpenGate,
     RolloutHistory,
-    gates_evaluated,
+    count_evaluated_gates,
+    list_rollouts,
     open_gate,
-    rollouts_of,
 )
 from feitian_sim.experiments.results.store import probe, wrap_os_errors
 from feitian_sim.experiments.runs.progress import Listener
@@ -36,7 +36,7 @@ from feitian_sim.experiments.studies.result import Execution, Render, StudyResul
 from feitian_sim.experiments.studies.run import Experiment, Run, raise_violation
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
-from feitian_sim.kernel.units import duration_past, format_duration
+from feitian_sim.kernel.units import format_duration, format_duration_past
 from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.resolved import dump_data
@@ -126,7 +126,7 @@ def load_rollout(source: Source) -> RolloutResult:
     if source.file.is_dir():
         return RolloutResult(source.file, _read(check_tree(source.file)))
     loaded = source.load()
-    folder = _folder(source, loaded)
+    folder = _locate_folder(source, loaded)
     kept = _read(folder)
     _check_same(folder, kept, loaded)
     return RolloutResult(folder, kept)
@@ -148,7 +148,7 @@ def apply(
     advanced since.
     """
     loaded = source.load()
-    folder = _folder(source, loaded)
+    folder = _locate_folder(source, loaded)
     with _lock_folder(folder):
         kept = _read(folder) if (folder / _STATE_FILE).exists() else None
         if seen is not None and (kept is None or kept.digest != seen):
@@ -171,7 +171,7 @@ def apply(
 
 def resume_or_start(source: Source, render: Render | None, listener: Listener | None) -> RolloutResult:
     """Return the saved state of a rollout in progress, or start a new rollout and run it to its first gate."""
-    folder = _folder(source, source.load())
+    folder = _locate_folder(source, source.load())
     if (folder / _STATE_FILE).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
         return load_rollout(source)
     return apply(source, (), render, listener, request=True)
@@ -182,7 +182,7 @@ def list_answers(kept: RolloutState) -> dict[Answer, str]:
     last = kept.last_accepted
     if last is None:
         return {}
-    back = _no_rollback(kept, last)
+    back = _explain_no_rollback(kept, last)
     if kept.gate is not None:
         return {"go": "", "pause": "", "rollback": back, "stop": ""}
     if last.outcome == "paused":
@@ -191,7 +191,7 @@ def list_answers(kept: RolloutState) -> dict[Answer, str]:
     return {"rollback": back} if is_reversible and kept.is_steered else {}
 
 
-def last_plan(source: Source, kept: RolloutState) -> tuple[Batch, ...]:
+def list_last_planned_batches(source: Source, kept: RolloutState) -> tuple[Batch, ...]:
     """Return the planned batches of the last rollout, or an empty tuple if there was no rollout."""
     scenario = source.load(kept.overrides).scenario
     assert scenario.dayu is not None, "the scenario has rollouts"
@@ -218,8 +218,8 @@ def roll_back(source: Source, render: Render | None, listener: Listener | None) 
         return _run(source, folder, kept, render, listener)
 
 
-def _folder(source: Source, loaded: Loaded) -> Path:
-    return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
+def _locate_folder(source: Source, loaded: Loaded) -> Path:
+    return check_tree(join_child(source.output, f"{loaded.scenario.name}.rollout"))
 
 
 def _create_state(loaded: Loaded, request: bool) -> RolloutState:
@@ -254,11 +254,11 @@ def _run(
         run_study(request, Execution(folder, render=None if render is None else draw, listener=listener))
     )
     tables = Results(done.directory).tables()
-    used = gates_evaluated(tables) if kept.manual_approval else 0
+    used = count_evaluated_gates(tables) if kept.manual_approval else 0
     now = kept.model_copy(
         update={
             "answers": kept.answers[:used],
-            "rollouts": rollouts_of(tables),
+            "rollouts": list_rollouts(tables),
             "gate": open_gate(tables),
             "results": done.directory.name,
             "digest": done.digest,
@@ -276,12 +276,12 @@ def _run(
 
 def _with_answers(kept: RolloutState, answers: Sequence[Answer]) -> RolloutState:
     """Append operator answers. Raises EnvironmentFailure for a rollback of an irreversible release."""
-    if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_rollback(kept, kept.rollouts[-1])):
+    if kept.gate is not None and "rollback" in answers[:1] and (reason := _explain_no_rollback(kept, kept.rollouts[-1])):
         raise EnvironmentFailure(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
 
 
-def _no_rollback(kept: RolloutState, rollout: RolloutHistory) -> str:
+def _explain_no_rollback(kept: RolloutState, rollout: RolloutHistory) -> str:
     """Why a rollout cannot be rolled back; empty if it can."""
     releases = DayuConfig.model_validate(kept.scenario["dayu"]).releases
     lasting = (
@@ -313,13 +313,13 @@ def _with_command(source: Source, kept: RolloutState, answer: Answer) -> Rollout
         state = "there was no rollout" if last is None else f"the last rollout is {last.outcome}"
         raise EnvironmentFailure(
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
-            f"remove {_folder(source, loaded)} to start over"
+            f"remove {_locate_folder(source, loaded)} to start over"
         )
     longest_ns = max([rollout.min_ns for rollout in plan_rollouts(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.started_s) * SECOND)
     overrides = (
         f"dayu.commands[{len(config.commands)}]={{{command}}}",
-        f"duration={duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",
+        f"duration={format_duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",
         # As before, so that the run is the same up to here.
         f"sample_every={format_duration(scenario.sampling_ns)}",
     )
@@ -342,10 +342,10 @@ def _lock_folder(folder: Path) -> Iterator[None]:
 
 
 def _read(folder: Path) -> RolloutState:
-    path = child(folder, _STATE_FILE)
+    path = join_child(folder, _STATE_FILE)
     try:
         kept = RolloutState.model_validate_json(path.read_bytes())
-        child(folder, kept.results)
+        join_child(folder, kept.results)
         return kept
     except EnvironmentFailure as error:
         raise EnvironmentFailure(f"{path}: results: {error}") from None
@@ -366,17 +366,17 @@ def _check_same(folder: Path, kept: RolloutState, loaded: Loaded) -> None:
     if kept.config_hash == loaded.config_hash:
         return
     now = dump_data(loaded.scenario)
-    found = list(_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
+    found = list(_list_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
     raise EnvironmentFailure(
         f"{folder} is of another scenario than {loaded.path}: {'; '.join(found)}. Give that scenario again, remove the "
         "folder to start over, or choose another with -o DIR"
     )
 
 
-def _differences(then: Any, now: Any, path: tuple[str | int, ...]) -> Iterator[str]:
+def _list_differences(then: Any, now: Any, path: tuple[str | int, ...]) -> Iterator[str]:
     if isinstance(then, dict) and isinstance(now, dict):
         for key in dict.fromkeys((*then, *now)):
-            yield from _differences(then.get(key), now.get(key), (*path, key))
+            yield from _list_differences(then.get(key), now.get(key), (*path, key))
     elif then != now:
         yield f"{format_key_path(path)} was {_format_value(then)} and is {_format_value(now)}"
 

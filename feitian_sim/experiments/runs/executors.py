@@ -30,8 +30,14 @@ from typing import Any, Protocol, TypeVar
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.progress import ACTIVITY, print_note
-from feitian_sim.experiments.runs.same_code import pass_modules_to_children, source_hash
-from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason, other_code, run_task_on_worker
+from feitian_sim.experiments.runs.same_code import compute_source_hash, pass_modules_to_children
+from feitian_sim.experiments.runs.task import (
+    Job,
+    describe_code_mismatch,
+    describe_task_failure,
+    execute_task,
+    run_task_on_worker,
+)
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
 from feitian_sim.process_lock import release_temporarily
@@ -56,7 +62,7 @@ class Engine(Protocol):
     #: The number of tasks that share this machine's memory.
     jobs: int
 
-    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """Yields the number of each task as it finishes, with its result or the reason why it failed."""
 
     def close(self) -> None:
@@ -68,13 +74,13 @@ class InProcessEngine:
 
     jobs = 1
 
-    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`."""
         waiting = deque(tasks)
         last_key = ""
         while waiting:
             raise_if_requested()
-            number = next_task(tasks, waiting, [last_key], slot=0)
+            number = choose_next_task(tasks, waiting, [last_key], slot=0)
             waiting.remove(number)
             last_key = tasks[number].layout_key
             yield number, execute_task(tasks[number], len(waiting))
@@ -89,7 +95,7 @@ class LocalEngine:
 
     def __init__(self, jobs: int) -> None:
         self.jobs = jobs
-        #: See :func:`one_process`.
+        #: See :func:`create_single_process_pool`.
         self.worker_modules: Sequence[str] = ()
         self._pools: list[ProcessPoolExecutor] = []
 
@@ -98,22 +104,24 @@ class LocalEngine:
         while self._pools:
             _kill(self._pools.pop())
 
-    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`; a task whose process dies is started again in another."""
         waiting = deque(tasks)
         deaths: Counter[int] = Counter()
         pools = self._pools
-        pools += [one_process(self.worker_modules) for _ in range(min(self.jobs, len(waiting)) - len(pools))]
+        pools += [
+            create_single_process_pool(self.worker_modules) for _ in range(min(self.jobs, len(waiting)) - len(pools))
+        ]
         running: dict[Future[_R | str], tuple[int, int]] = {}
         last_keys = [""] * len(pools)
 
         def replace_process(slot: int) -> None:
             _kill(pools[slot])
-            pools[slot] = one_process()
+            pools[slot] = create_single_process_pool()
 
         def start(slot: int) -> None:
             if waiting:
-                number = next_task(tasks, waiting, last_keys, slot)
+                number = choose_next_task(tasks, waiting, last_keys, slot)
                 waiting.remove(number)
                 last_keys[slot] = tasks[number].layout_key
                 try:
@@ -133,10 +141,10 @@ class LocalEngine:
                     slot, number = running.pop(future)
                     outcome: _R | str | None
                     try:
-                        outcome = _result(future)
+                        outcome = _read_local_outcome(future)
                     except BrokenProcessPool:
                         replace_process(slot)
-                        outcome = _after_death(number, deaths, waiting)
+                        outcome = _requeue_or_fail(number, deaths, waiting)
                     start(slot)
                     if outcome is not None:
                         yield number, outcome
@@ -177,7 +185,7 @@ def _receive_reports() -> None:
         report_compilation(bool(_compiling_workers))
 
 
-def next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_keys: Sequence[str], slot: int) -> int:
+def choose_next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_keys: Sequence[str], slot: int) -> int:
     """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last layout key.
 
     A process keeps to the layout that it has, and takes one that another process has only if no other task is left.
@@ -202,7 +210,7 @@ class DaskEngine:
         self._executor = None
         self._stack.close()
 
-    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`. Raises EnvironmentFailure without Dask, or when no scheduler answers at the address."""
         try:
             import dask
@@ -212,7 +220,7 @@ class DaskEngine:
         if self._executor is None:
             # As locally, a run is given up when its second worker dies.
             self._stack.enter_context(dask.config.set({"distributed.scheduler.allowed-failures": _DEATHS - 1}))
-            client = self._client(distributed)
+            client = self._connect(distributed)
             if client.cluster is not None:
                 self._stack.callback(client.cluster.close)
             self._stack.callback(client.close)
@@ -223,9 +231,9 @@ class DaskEngine:
                     "threads idle: start workers with `--nworkers N --nthreads 1`"
                 )
             self._executor = client.get_executor(pure=False)
-        yield from self._through(self._executor, tasks)
+        yield from self._run_on_executor(self._executor, tasks)
 
-    def _client(self, distributed: Any) -> Any:
+    def _connect(self, distributed: Any) -> Any:
         if self.address is None:
             cluster = distributed.LocalCluster(
                 n_workers=self.jobs, threads_per_worker=1, dashboard_address=None, silence_logs=50
@@ -239,8 +247,8 @@ class DaskEngine:
                 "address out for workers on this machine"
             ) from None
 
-    def _through(self, executor: Executor, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
-        code = source_hash()
+    def _run_on_executor(self, executor: Executor, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+        code = compute_source_hash()
         running: dict[Future[_R | str], int] = {
             executor.submit(run_task_on_worker, code, task, len(tasks) - started): number
             for started, (number, task) in enumerate(tasks.items(), 1)
@@ -250,13 +258,13 @@ class DaskEngine:
                 done = wait_for_any(running)
                 for future in sorted(done, key=lambda finished: running[finished]):
                     number = running.pop(future)
-                    yield number, _require_visible_folder(tasks[number], _of_same_code(future))
+                    yield number, _require_visible_folder(tasks[number], _read_dask_outcome(future))
         finally:
             for future in running:
                 future.cancel()
 
 
-def engine_of(name: str, jobs: int, address: str | None = None) -> Engine:
+def create_engine(name: str, jobs: int, address: str | None = None) -> Engine:
     """Return the engine for the ``--engine``, ``--jobs`` and ``--scheduler`` options; an address implies Dask."""
     if name == "dask" or address is not None:
         return DaskEngine(address, jobs)
@@ -286,7 +294,7 @@ class _Context(ForkServerContext):
     Process = _Worker
 
 
-def one_process(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
+def create_single_process_pool(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
     """A pool with one process, which ends when this process ends.
 
     The first call starts the fork server, which imports ``worker_modules`` once for all workers.
@@ -305,7 +313,7 @@ def map_in_workers(function: Callable[[_T], _R], items: Sequence[_T], jobs: int)
 
     An error is raised in the turn of its item; it is EnvironmentFailure if the process was killed.
     """
-    pools = [one_process() for _ in range(min(jobs, len(items)))]
+    pools = [create_single_process_pool() for _ in range(min(jobs, len(items)))]
     idle = list(pools)
     waiting = deque(items)
     running: dict[Future[_R], ProcessPoolExecutor] = {}
@@ -355,7 +363,7 @@ def _kill(pool: ProcessPoolExecutor) -> None:
     report_compilation(bool(_compiling_workers))
 
 
-def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R | str | None:
+def _requeue_or_fail(number: int, deaths: Counter[int], waiting: deque[int]) -> _R | str | None:
     """Requeue a run whose process was killed; after the second kill, return a failure reason instead."""
     deaths[number] += 1
     if deaths[number] < _DEATHS:
@@ -364,15 +372,15 @@ def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R |
     return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
 
 
-def _result(future: Future[_R | str]) -> _R | str:
+def _read_local_outcome(future: Future[_R | str]) -> _R | str:
     """Return the outcome of a local worker's task. An error of the simulator is raised, as it is without workers."""
     try:
         return future.result()
     except ScenarioError as error:
-        return failure_reason(error)
+        return describe_task_failure(error)
 
 
-def _of_same_code(future: Future[_R | str]) -> _R | str:
+def _read_dask_outcome(future: Future[_R | str]) -> _R | str:
     """Return a Dask task's outcome.
 
     Raises EnvironmentFailure if the worker does not have this package or has a different version.
@@ -381,9 +389,9 @@ def _of_same_code(future: Future[_R | str]) -> _R | str:
         return future.result()
     except (ImportError, AttributeError) as error:
         # Tasks catch their own errors, so this one means that the worker could not even read the task.
-        raise EnvironmentFailure(other_code(f"{type(error).__name__}: {error}")) from None
+        raise EnvironmentFailure(describe_code_mismatch(f"{type(error).__name__}: {error}")) from None
     except Exception as error:
-        return failure_reason(error)
+        return describe_task_failure(error)
 
 
 def _require_visible_folder(task: Job[_R], outcome: _R | str) -> _R | str:

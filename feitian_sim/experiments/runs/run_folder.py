@@ -18,18 +18,18 @@ from time import time_ns
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import (
-    child,
-    folders_with,
+    join_child,
     join_inside,
+    list_folders_with,
     make_folder,
     move,
     remove,
     write_file,
 )
 from feitian_sim.experiments.results.event_files import write_events
-from feitian_sim.experiments.results.manifest import RunRecord, file_hashes
+from feitian_sim.experiments.results.manifest import RunRecord, hash_files
 from feitian_sim.experiments.results.ownership import read_cost
-from feitian_sim.experiments.results.summary import plain, write_json
+from feitian_sim.experiments.results.summary import dump_number, write_json
 from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.kernel.measures.diagnostic import dump_diagnostics, read_diagnostics
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables
@@ -50,7 +50,7 @@ def run_folder(folder: Path, number: int) -> Path:
 def stage_run(final: Path) -> Iterator[Path]:
     """Name the hidden folder to which the task of the folder ``final`` writes; it is removed unless it was moved."""
     # With the time, since a killed process with the same id may have left its folder behind.
-    path = child(final.parent, f"{_UNFINISHED}{final.name.removeprefix('run=')}-{os.getpid()}-{time_ns():x}")
+    path = join_child(final.parent, f"{_UNFINISHED}{final.name.removeprefix('run=')}-{os.getpid()}-{time_ns():x}")
     try:
         yield path
     finally:
@@ -76,11 +76,11 @@ def write_run(path: Path, final: Path, done: Done) -> None:
             "diagnostics": dump_diagnostics(record.diagnostics),
             **({"violation": record.violation} if record.violation else {}),
             **({"shortfalls": list(map(_describe_shortfall, record.shortfalls))} if record.shortfalls else {}),
-            "metrics": {name: plain(value) for name, value in record.metrics.items()},
+            "metrics": {name: dump_number(value) for name, value in record.metrics.items()},
             "idle_totals": record.idle_totals,
             # For each value that is a lower bound, its upper bound; null when that is not known.
             "at_most": {
-                name: plain(value.maximum) for name, value in record.metrics.items() if isinstance(value, AtLeast)
+                name: dump_number(value.maximum) for name, value in record.metrics.items() if isinstance(value, AtLeast)
             },
         },
     )
@@ -99,7 +99,7 @@ def write_facts(path: Path, facts: FactTables) -> None:
 
 def publish(path: Path, final: Path, digest: str, cost: Mapping[str, Any]) -> None:
     """Write ``DONE`` into the folder ``path`` from :func:`stage_run`, and rename the folder to ``final``."""
-    write_file(path, "DONE", f"{digest}\n{json.dumps({**cost, 'files': file_hashes(path, 'DONE')})}\n")
+    write_file(path, "DONE", f"{digest}\n{json.dumps({**cost, 'files': hash_files(path, 'DONE')})}\n")
     try:
         move(path.parent, path.name, final.name)
     except OSError:
@@ -111,12 +111,12 @@ def publish(path: Path, final: Path, digest: str, cost: Mapping[str, Any]) -> No
 def is_intact(path: Path) -> bool:
     """Whether a task has finished, and its folder has exactly the files that it wrote."""
     hashes = read_cost(path).get("files")
-    return hashes is not None and hashes == file_hashes(path, "DONE")
+    return hashes is not None and hashes == hash_files(path, "DONE")
 
 
 def answer_files(tables: Tables) -> dict[str, str]:
     """Return each query's result text, keyed by its file name, ``LOAD.NAME.csv``."""
-    found = zip(*(tables.column(_ANSWER, column).tolist() for column in ("load", "name", "text")), strict=True)
+    found = zip(*(tables.read_column(_ANSWER, column).tolist() for column in ("load", "name", "text")), strict=True)
     # A name may have characters that no file may have.
     return {re.sub(r"[^\w.-]", "_", f"{load}.{name}.csv"): text for load, name, text in found}
 
@@ -129,7 +129,7 @@ def _write_answers(path: Path, tables: Tables) -> None:
 
 def list_run_folders(folder: Path) -> list[Path]:
     """Folders of the finished runs under ``folder``, in order; other processes may write or move runs meanwhile."""
-    return [path for path in folders_with(folder, "DONE") if not path.name.startswith(_UNFINISHED)]
+    return [path for path in list_folders_with(folder, "DONE") if not path.name.startswith(_UNFINISHED)]
 
 
 def open_stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:

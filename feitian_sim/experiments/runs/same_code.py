@@ -19,7 +19,7 @@ _PACKAGE = Path(__file__).absolute().parents[2]
 _ROOT = str(_PACKAGE.parent)
 
 
-def environment(path: Sequence[str] | None = None) -> dict[str, str]:
+def build_child_environment(path: Sequence[str] | None = None) -> dict[str, str]:
     """Return environment variables that let a child Python find this package and the modules on ``path``.
 
     ``path`` defaults to ``sys.path``.
@@ -31,7 +31,7 @@ def environment(path: Sequence[str] | None = None) -> dict[str, str]:
 def pass_modules_to_children() -> Iterator[None]:
     """Set the environment inside the block so that child processes import the same modules as this process."""
     variables, path = dict(os.environ), list(sys.path)
-    os.environ.update(environment())
+    os.environ.update(build_child_environment())
     sys.path[:] = _put_package_first()
     try:
         yield
@@ -53,16 +53,16 @@ def _put_package_first(path: Sequence[str] | None = None) -> list[str]:
 
 
 @cache
-def source_hash() -> str:
+def compute_source_hash() -> str:
     """Return the SHA-256 of this package's sources, used to check that remote workers run the same code."""
-    summed = sha256()
+    hasher = sha256()
     # Every command does this, and pathlib takes longer than reading the files.
     for folder, subfolders, names in os.walk(_PACKAGE):
         subfolders[:] = sorted(name for name in subfolders if name != "__pycache__")
         relative = Path(folder).relative_to(_PACKAGE).as_posix()
         for name in sorted(names):
             if name.endswith(".py"):
-                summed.update(f"{relative}/{name}\n".encode())
+                hasher.update(f"{relative}/{name}\n".encode())
                 with open(os.path.join(folder, name), "rb") as file:
-                    summed.update(file.read())
-    return summed.hexdigest()
+                    hasher.update(file.read())
+    return hasher.hexdigest()

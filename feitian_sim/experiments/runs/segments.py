@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from feitian_sim.experiments.answer.text import label_phases
-from feitian_sim.experiments.results.confinement import child, text_file
+from feitian_sim.experiments.results.confinement import join_child, open_atomic_text
 from feitian_sim.experiments.results.reader import SEGMENT_COLUMNS, SEGMENTS_FILE
 from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.runtime.segment_stats import WindowStats
@@ -41,7 +41,7 @@ def write_segments(run_folder: Path, rows: list[SegmentRow]) -> None:
     """Write the rows of one run, if it has any."""
     if not rows:
         return
-    with text_file(run_folder, SEGMENTS_FILE) as file:
+    with open_atomic_text(run_folder, SEGMENTS_FILE) as file:
         writer = csv.DictWriter(file, SEGMENT_COLUMNS[1:], lineterminator="\n")
         writer.writeheader()
         writer.writerows(rows)
@@ -49,10 +49,10 @@ def write_segments(run_folder: Path, rows: list[SegmentRow]) -> None:
 
 def join_segments(folder: Path, variants: Mapping[Path, str]) -> None:
     """Write the rows of all runs of a study, if there are any. ``variants`` has the variant of each task's folder."""
-    paths = {path: variant for task, variant in variants.items() if (path := child(task, SEGMENTS_FILE)).is_file()}
+    paths = {path: variant for task, variant in variants.items() if (path := join_child(task, SEGMENTS_FILE)).is_file()}
     if not paths:
         return
-    with text_file(folder, SEGMENTS_FILE) as file:
+    with open_atomic_text(folder, SEGMENTS_FILE) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(SEGMENT_COLUMNS)
         for path, variant in paths.items():

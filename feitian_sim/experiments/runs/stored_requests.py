@@ -108,7 +108,7 @@ def describe_requests(workload: str, requests: LoadRequests, *, is_withheld: boo
         end_s=np.where(requests.in_flight, np.nan, requests.end_s),
         latency_s=requests.end_s - requests.start_s,
         outcome=outcome,
-        weight=requests.weights(np.ones(len(outcome), dtype=np.bool_)).astype(np.int64),
+        weight=requests.select_weights(np.ones(len(outcome), dtype=np.bool_)).astype(np.int64),
     )
 
 

@@ -17,13 +17,13 @@ from typing import Any, Protocol, TypeVar
 
 from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
 from feitian_sim.experiments.results.confinement import make_folder, write_file
-from feitian_sim.experiments.results.event_files import StoredEvents, recorder_for
+from feitian_sim.experiments.results.event_files import StoredEvents, create_recorder
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.store import wrap_os_errors
 from feitian_sim.experiments.results.utilisation import write_utilisation
 from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, stage_run, write_run
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from feitian_sim.experiments.runs.segments import list_segment_rows, write_segments
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
@@ -31,14 +31,14 @@ from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Simula
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.jit.forecast import start_task
 from feitian_sim.kernel.signals import defer_signals
-from feitian_sim.process_lock import exclusive
+from feitian_sim.process_lock import hold_process_lock
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, record_reads
 from feitian_sim.scenario.platform.layouts import release_layout
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
 from feitian_sim.scenario.plugins.loader import unload_user_modules_after
 from feitian_sim.scenario.source.in_memory import Origin
-from feitian_sim.trust import Trust, trust_level, use_trust
+from feitian_sim.trust import Trust, get_trust_level, use_trust
 
 #: Result of a run: its record, or the reason why it failed.
 Outcome = RunRecord | str
@@ -58,7 +58,7 @@ class ScenarioSpec:
     data: tuple[Path, ...]
     run_hash: str
     #: The trust level of the process that created the task; it applies in the worker, too.
-    trust: Trust = field(default_factory=trust_level)
+    trust: Trust = field(default_factory=get_trust_level)
     #: False if the study has linted the scenario, and accepts some of its problems.
     lint: bool = True
 
@@ -90,7 +90,7 @@ def _load_uncached(spec: ScenarioSpec) -> Loaded:
 @contextmanager
 def isolate() -> Iterator[None]:
     """Keep a study, or a task on a shared worker, apart from the other threads and later studies of this process."""
-    with exclusive(), unload_user_modules_after() as plugin_files:
+    with hold_process_lock(), unload_user_modules_after() as plugin_files:
         try:
             yield
         finally:
@@ -171,7 +171,7 @@ def run_task(task: Task) -> Outcome:
             if task.without_faults:
                 loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": ()}))
             reporter, position = task.progress or (_create_relaying_reporter(task, loaded), 0)
-            recorder = recorder_for(task.events)
+            recorder = create_recorder(task.events)
             with record_reads() if task.records_reads else nullcontext() as reads:
                 done = run_once(
                     loaded,
@@ -197,7 +197,7 @@ def run_task(task: Task) -> Outcome:
     except Exception as error:
         if task.is_standalone:
             raise
-        return failure_reason(error)
+        return describe_task_failure(error)
     return done.record
 
 
@@ -216,7 +216,7 @@ class PluginReason(str):
     __slots__ = ()
 
 
-def failure_reason(error: Exception) -> str:
+def describe_task_failure(error: Exception) -> str:
     """Return why a task failed. Raises an EnvironmentFailure again: with a full disk, the other tasks would fail too."""
     if isinstance(error, EnvironmentFailure):
         raise error
@@ -275,13 +275,13 @@ def execute_task(task: Job[_R_co], later_tasks: int) -> _R_co | str:
 
 def run_task_on_worker(code: str, task: Job[_R_co], later_tasks: int) -> _R_co | str:
     """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
-    if source_hash() != code:
-        raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
+    if compute_source_hash() != code:
+        raise EnvironmentFailure(describe_code_mismatch(f"it runs {Path(__file__).parents[1]}"))
     with isolate():
         return execute_task(task, later_tasks)
 
 
-def other_code(detail: str) -> str:
+def describe_code_mismatch(detail: str) -> str:
     """Error message for a worker with another version of the code, which could give other results."""
     return (
         f"a Dask worker has another feitian_sim than this process ({detail}): install the same version there, and "

@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from itertools import combinations
 
-from feitian_sim.experiments.results.statistics import interval, mean
+from feitian_sim.experiments.results.statistics import compute_confidence_interval, mean
 
 #: The metric in runs 0, 1, ... of one scenario; None where the run failed or did not measure it.
 Sample = Sequence[float | None]
@@ -51,9 +51,9 @@ def is_beyond_chance(changed: Sample, baseline: Sample) -> bool:
     unchanged = [float(value) for value in baseline if value is not None]
     transform: Callable[[float], float] = math.log if all(value > 0 for value in (*new, *unchanged)) else float
     differences = [transform(after) - transform(before) for after, before in zip(new, old, strict=True)]
-    if paired := interval(differences):
+    if paired := compute_confidence_interval(differences):
         return not paired[0] <= 0 <= paired[1]
-    spread = interval([transform(value) for value in unchanged])
+    spread = compute_confidence_interval([transform(value) for value in unchanged])
     if not differences or spread is None or (spread[0] == spread[1] and unchanged[0].is_integer()):
         return False
     return abs(differences[0]) > (spread[1] - spread[0]) / 2 * math.sqrt(2 * len(unchanged))

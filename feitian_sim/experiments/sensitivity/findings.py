@@ -11,7 +11,7 @@ from feitian_sim.experiments.results.statistics import mean
 from feitian_sim.experiments.sensitivity.effects import MIN_SIZE, is_beyond_chance, is_lower, measure_size, pair_up
 from feitian_sim.experiments.sensitivity.screening import DOUBLED, HALVED, Probe, Screening
 from feitian_sim.experiments.settings import Setting, format_setting
-from feitian_sim.kernel.measures.metric import Direction, upper_bound
+from feitian_sim.kernel.measures.metric import Direction, get_upper_bound
 
 SIDES = {HALVED: "halved", DOUBLED: "doubled"}
 
@@ -181,7 +181,7 @@ def describe_variant(
 
 
 def _is_lower_bound(values: Sequence[float]) -> bool:
-    return any(upper_bound(value) > value for value in values)
+    return any(get_upper_bound(value) > value for value in values)
 
 
 def find_upsets(screening: Screening, labels: Sequence[str]) -> Iterator[Upset]:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from feitian_sim.experiments.answer.goals import main_values, part_of, value_names
+from feitian_sim.experiments.answer.goals import expand_metric_names, main_values, parse_subsystem
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.measures.metric import upper_bound
+from feitian_sim.kernel.measures.metric import get_upper_bound
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.metrics import list_declared_metrics
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -28,7 +28,7 @@ _PARTS = (
 def resolve_metric(loaded: Loaded, name: str) -> str:
     """Return the name of one value: a metric without a statistic stands for its main one. Raises ScenarioError."""
     try:
-        return value_names([name], loaded.metrics)[0]
+        return expand_metric_names([name], loaded.metrics)[0]
     except ValueError as error:
         raise ScenarioError(f"--metric: {error}") from None
 
@@ -43,7 +43,7 @@ def choose_metric(loaded: Loaded, runs: Sequence[Mapping[str, float]], requested
         return all(math.isfinite(run.get(name, math.nan)) for run in runs)
 
     def rank_flaws(name: str) -> tuple[bool, bool]:
-        return not all(run[name] for run in runs), any(upper_bound(run[name]) > run[name] for run in runs)
+        return not all(run[name] for run in runs), any(get_upper_bound(run[name]) > run[name] for run in runs)
 
     candidates = sorted(filter(is_measured, _list_candidates(loaded)), key=rank_flaws)
     if requested is None:
@@ -64,7 +64,7 @@ def _list_candidates(loaded: Loaded) -> list[str]:
     prefers_rate = not has_incident and any(load.is_closed for load in scenario.load)
     headlines = [metric for metric in list_declared_metrics(scenario.used) if metric.headline]
     # Goodput counts only for systems that are judged by their requests, not by their jobs or instances.
-    rates = {f"{part_of(metric.id)}.goodput_per_s" for metric in headlines if metric.id.endswith("latency_s")}
+    rates = {f"{parse_subsystem(metric.id)}.goodput_per_s" for metric in headlines if metric.id.endswith("latency_s")}
     headlines += [metric for metric in list_declared_metrics(scenario.used) if metric.id in rates]
     # What the user asks for comes before the systems that it runs on.
     loaded_systems = [
@@ -73,15 +73,19 @@ def _list_candidates(loaded: Loaded) -> list[str]:
     parts = [
         *sorted(set(loaded_systems) & set(_PARTS), key=_PARTS.index),
         *_PARTS,
-        *(part_of(metric.id) for metric in headlines),
+        *(parse_subsystem(metric.id) for metric in headlines),
     ]
-    headlines.sort(key=lambda metric: (parts.index(part_of(metric.id)), (metric.category == "rate") != prefers_rate))
+    headlines.sort(
+        key=lambda metric: (parts.index(parse_subsystem(metric.id)), (metric.category == "rate") != prefers_rate)
+    )
     names = [line.metric for line in loaded.expectations] + [name for metric in headlines for name in main_values(metric)]
 
     def is_time_or_rate(name: str) -> bool:
         metric, _ = loaded.metrics.split(name)
-        return metric.unit_of(name) == "s" or metric.category == "rate"
+        return metric.get_value_unit(name) == "s" or metric.category == "rate"
 
     return list(
-        dict.fromkeys((*value_names(scenario.shown_metrics, loaded.metrics), *filter(is_time_or_rate, names), *names))
+        dict.fromkeys(
+            (*expand_metric_names(scenario.shown_metrics, loaded.metrics), *filter(is_time_or_rate, names), *names)
+        )
     )

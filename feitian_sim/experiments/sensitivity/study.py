@@ -12,9 +12,9 @@ from dataclasses import replace
 from hashlib import blake2b
 from typing import ClassVar
 
-from feitian_sim.experiments.answer.goals import check_workload, goal_of, part_of
+from feitian_sim.experiments.answer.goals import build_goal, check_workload, parse_subsystem
 from feitian_sim.experiments.results.confinement import join_inside
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, combine_digests, list_reported
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import FIELDS_READ, ScenarioSpec, Task
@@ -64,7 +64,7 @@ class Sensitivity(StudyKind):
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
         # The file's own number of runs could use up the whole budget.
-        study = request.study(own_sweep="optional").with_runs(request.runs or self.default_runs)
+        study = request.load_study(own_sweep="optional").with_runs(request.runs or self.default_runs)
         if study.run_count < 2:
             raise ScenarioError("--runs: one run cannot distinguish an effect from chance: give at least 2")
         if self.max_runs < (needed := study.run_count + 2 * max(1, len(self.keys))):
@@ -88,12 +88,14 @@ class Sensitivity(StudyKind):
                 raise ScenarioError(f"--key: {key} is zero, so it has no half or double: give it a value with --set")
         return study.with_warnings()
 
-    def folder_name(self, study: Study) -> str:
+    def build_folder_name(self, study: Study) -> str:
         """See :class:`..studies.request.StudyKind`. The results also depend on which values are stated."""
-        inputs = json.dumps([super().folder_name(study), study.base.data, study.preset_keys], sort_keys=True, default=str)
+        inputs = json.dumps(
+            [super().build_folder_name(study), study.base.data, study.preset_keys], sort_keys=True, default=str
+        )
         return f"{study.base.label}-{blake2b(inputs.encode(), digest_size=4).hexdigest()}-{self.name}"
 
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[Findings]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[Findings]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if an unchanged run has no result."""
         context.phase = "screening"
         records = yield from _run_unchanged(study, context)
@@ -105,7 +107,7 @@ class Sensitivity(StudyKind):
             simulator,
             baseline=[[run[metric] for run in runs] for runs in reported],
             budget=self.max_runs - study.run_count,
-            is_share=goal_of(metric, study.base.metrics).category == "share",
+            is_share=build_goal(metric, study.base.metrics).category == "share",
         )
         scalable = [setting for setting in _merge(settings).values() if setting.can_scale(DOUBLED)]
         directed = {setting.key: setting.acts for setting in scalable if setting.acts is not None}
@@ -121,7 +123,7 @@ class Sensitivity(StudyKind):
         return StudyResult(
             study=study,
             document=document,
-            digest=total_digest([*(record.digest for record in unchanged), *simulator.digests]),
+            digest=combine_digests([*(record.digest for record in unchanged), *simulator.digests]),
             details=findings,
             diagnostics=tuple(diagnostics),
             basis=study.list_basis(context.folder),
@@ -131,7 +133,7 @@ class Sensitivity(StudyKind):
     def _list_used(self, study: Study, context: Context) -> Settings:
         used = {}
         for point, settings in _list_unvaried(study).items():
-            record = run_folder(study.folder_of(context.folder, point), 0) / FIELDS_READ
+            record = run_folder(study.locate_point_folder(context.folder, point), 0) / FIELDS_READ
             fields = set(record.read_text(encoding="utf-8").splitlines())
             used[point] = {
                 key: setting for key, setting in settings.items() if setting.field in fields or key in self.keys
@@ -139,7 +141,7 @@ class Sensitivity(StudyKind):
         return used
 
     def _collect_findings(self, study: Study, screening: Screening, simulator: _Simulator) -> Findings:
-        goal = goal_of(simulator.metric, study.base.metrics)
+        goal = build_goal(simulator.metric, study.base.metrics)
         labels = [point.label for point in study.points]
         without_effect = find_without_effect(screening)
         unresolved = list_unresolved(screening)
@@ -152,7 +154,7 @@ class Sensitivity(StudyKind):
             scenario=study.base.scenario.name,
             metric=goal.metric,
             label=goal.label,
-            unit=study.base.metrics.split(goal.metric)[0].unit_of(goal.metric),
+            unit=study.base.metrics.split(goal.metric)[0].get_value_unit(goal.metric),
             better=goal.better,
             chosen_keys=list(self.keys),
             baseline_runs=study.run_count,
@@ -171,18 +173,18 @@ class Sensitivity(StudyKind):
         )
 
 
-def _prefix(point: Point, text: str) -> str:
+def _prefix_with_label(point: Point, text: str) -> str:
     return f"{point.label}: {text}" if point.values else text
 
 
 def _run_unchanged(study: Study, context: Context) -> Steps[dict[Point, list[RunRecord]]]:
-    tasks = [replace(task, records_reads=task.run == 0) for task in study.tasks(context.folder)]
+    tasks = [replace(task, records_reads=task.run == 0) for task in study.create_tasks(context.folder)]
     records: dict[Point, list[RunRecord]] = {point: [] for point in study.points}
     for position, outcome in enumerate((yield tasks)):
         point = study.points[position // study.run_count]
         if not isinstance(outcome, RunRecord):
             raise ScenarioError(
-                _prefix(point, f"run {tasks[position].run} fails before any setting is changed: {outcome}")
+                _prefix_with_label(point, f"run {tasks[position].run} fails before any setting is changed: {outcome}")
             )
         records[point].append(outcome)
     return records
@@ -212,7 +214,7 @@ def _order_undirected(settings: Sequence[Setting], metric: str) -> list[str]:
 
     def rank(setting: Setting) -> tuple[bool, bool, int]:
         unit, _ = parse_numbers([str(setting.value)]) or ("", ())
-        return part_of(setting.key) != part_of(metric), unit == "s", setting.key.count(".")
+        return parse_subsystem(setting.key) != parse_subsystem(metric), unit == "s", setting.key.count(".")
 
     return [setting.key for setting in sorted(settings, key=rank) if setting.acts is None and setting.origin != STATED]
 
@@ -290,8 +292,8 @@ class _Simulator:
         spec = ScenarioSpec.of(loaded)
         folder = join_inside(self._context.folder, "runs", "changed", spec.run_hash)
         if loaded is self._study.variants[point]:
-            folder = self._study.folder_of(self._context.folder, point)
-        label = _prefix(point, ", ".join(f"{key} {SIDES[factor]}" for key, factor in probe))
+            folder = self._study.locate_point_folder(self._context.folder, point)
+        label = _prefix_with_label(point, ", ".join(f"{key} {SIDES[factor]}" for key, factor in probe))
         shared = loaded if self._context.is_in_process else None
         return [Task(spec, run_folder(folder, run), label, run, loaded=shared) for run in range(runs)]
 

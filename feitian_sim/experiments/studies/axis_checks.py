@@ -11,7 +11,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, SECTIONS, VARIANT
-from feitian_sim.scenario.source.overrides import key_path, list_set_paths, split
+from feitian_sim.scenario.source.overrides import list_set_paths, parse_key_path, split
 
 #: A study reads these keys once, for all its variants.
 _STUDY_KEYS = ("expect", "show")
@@ -45,7 +45,7 @@ def list_assignments(scenario: Scenario, key: str, values: Sequence[str]) -> lis
         if key in SECTIONS:
             origin = f"the {key} {value!r}"
             fragment = getattr(scenario, SECTIONS[key]).get(value, {})
-            settings = [(key_path(name) or (name,), setting) for name, setting in fragment.items()]
+            settings = [(parse_key_path(name) or (name,), setting) for name, setting in fragment.items()]
         else:
             origin = f"the axis {key}"
             settings = [split(f"{key}={value}")]
@@ -105,7 +105,7 @@ def warn_of_fixed_axes(
     """Yield a warning for each axis of the scenario's sweep that an override has fixed as a part of a larger value."""
     named_paths = {split(override)[0] for override in overrides}
     for key, values in scenario.sweep.items():
-        if len(values) > 1 and len(axes.get(key, ())) == 1 and key_path(key) not in named_paths:
+        if len(values) > 1 and len(axes.get(key, ())) == 1 and parse_key_path(key) not in named_paths:
             message = f"the sweep does not vary {key}, because a value of --set includes it: to vary it, use --vary"
             yield create_warning("sweep-fixed", message)
 

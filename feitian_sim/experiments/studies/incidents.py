@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import Any
 
-from feitian_sim.faults.cluster_names import places, rack_of
+from feitian_sim.faults.cluster_names import build_places, parse_rack
 from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
@@ -110,7 +110,7 @@ def explain_missing_unit(cluster: ClusterConfig, text: str) -> str:
         return cluster.explain_unknown_racks()
     if not unit:
         return ""
-    where = places(cluster, {})
+    where = build_places(cluster, {})
     names = tuple(_sum_capacities(cluster, incident))
     count = sum(where.is_called(name, unit) for name in names)
     if count > 1:
@@ -122,18 +122,18 @@ def _sum_capacities(cluster: ClusterConfig, incident: Incident) -> Counter[str]:
     """Return the raw bytes of each disk, machine, rack, power domain or zone, by name."""
     zones = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True))
     zone_names = cluster.zone_names
-    power_domains = places(cluster, {}).power_domain_of
+    power_domains = build_places(cluster, {}).power_domain_of
     capacities: Counter[str] = Counter()
     for name, kind in cluster.inventory.list_servers():
         if incident is Incident.DISK:
             for index, disk in enumerate(kind.machine.disk_configs):
                 capacities[f"{name}/d{index}"] = disk.capacity
         elif incident is Incident.POWER_DOMAIN:
-            capacities[power_domains[rack_of(name)]] += kind.machine.capacity_bytes
+            capacities[power_domains[parse_rack(name)]] += kind.machine.capacity_bytes
         elif incident is Incident.ZONE:
-            capacities[zone_names[zones[rack_of(name)]]] += kind.machine.capacity_bytes
+            capacities[zone_names[zones[parse_rack(name)]]] += kind.machine.capacity_bytes
         else:
-            capacities[rack_of(name) if incident is Incident.RACK else name] += kind.machine.capacity_bytes
+            capacities[parse_rack(name) if incident is Incident.RACK else name] += kind.machine.capacity_bytes
     return capacities
 
 

@@ -17,21 +17,26 @@ from ruamel.yaml import YAML
 
 from feitian_sim.experiments.results.manifest import PLAN
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE
-from feitian_sim.experiments.results.stored_scenario import input_dirs, load_stored, read_input_files, read_plugin_files
-from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, study_of
+from feitian_sim.experiments.results.stored_scenario import (
+    list_input_dirs,
+    load_stored,
+    read_input_files,
+    read_plugin_files,
+)
+from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, build_study
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.in_memory import InMemory
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
+from feitian_sim.trust import NEEDS_TRUST, Trust, get_trust_level
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.estimate.estimate import Estimated
     from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
     from feitian_sim.scenario import Loaded
 from feitian_sim.kernel.cores import count_usable_cores
-from feitian_sim.scenario.lint.batched_limits import max_jobs
+from feitian_sim.scenario.lint.batched_limits import estimate_max_jobs
 
 
 class StudyKind(BaseModel, ABC):
@@ -44,7 +49,7 @@ class StudyKind(BaseModel, ABC):
     report: ClassVar[str]
     #: The file with the answer.
     document_file: ClassVar[str] = "summary.json"
-    #: Patterns of the other files that :meth:`steps` writes beside ``runs/``.
+    #: Patterns of the other files that :meth:`run_steps` writes beside ``runs/``.
     other_files: ClassVar[tuple[str, ...]] = ("summary.json", "summary.csv")
     #: The runs of each variant if the request states none, and the scenario at most one.
     default_runs: ClassVar[int] = 1
@@ -64,9 +69,9 @@ class StudyKind(BaseModel, ABC):
 
     def prepare(self, request: StudyRequest) -> Study:
         """Load and check all variants. Raises ScenarioError, before anything is run or written."""
-        return request.study()
+        return request.load_study()
 
-    def folder_name(self, study: Study) -> str:
+    def build_folder_name(self, study: Study) -> str:
         """Return the name of the results folder, which changes with anything that changes the results."""
         inputs = study.base.config_hash, list(study.axes.items()), study.hashes, self.model_dump_json()
         return f"{study.base.label}-{blake2b(repr(inputs).encode(), digest_size=4).hexdigest()}-{self.name}"
@@ -83,14 +88,14 @@ class StudyKind(BaseModel, ABC):
 
     def count_fitting_jobs(self, study: Study) -> int:
         """Return how many tasks of the study fit into the memory at once; at least 1."""
-        return max(1, min(max_jobs(variant.scenario) for variant in study.variants.values()))
+        return max(1, min(estimate_max_jobs(variant.scenario) for variant in study.variants.values()))
 
     def choose_jobs(self, study: Study) -> int:
         """Return the number of processes of a command without ``--jobs``."""
         return min(count_usable_cores(), self.count_fitting_jobs(study)) if self.has_several_tasks(study) else 1
 
     @abstractmethod
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """Yield batches of tasks and receive their outcomes; then write the tables into ``context.folder``.
 
         The same outcomes must give the same next batch: a study is resumed by running this again over stored outcomes.
@@ -120,7 +125,7 @@ class StudyRequest(BaseModel):
     scenario: InstanceOf[InMemory] | Path = Field(exclude=True)
     overrides: tuple[str, ...] = ()
     axes: Axes = {}
-    #: Points to run in place of the combinations of the axes; see :func:`.study.study_of`.
+    #: Points to run in place of the combinations of the axes; see :func:`.study.build_study`.
     listed_points: tuple[dict[str, str], ...] = ()
     seed: int | None = None
     runs: int | None = None
@@ -131,11 +136,11 @@ class StudyRequest(BaseModel):
     #: Set if the request was read from a results folder.
     provenance: Provenance | None = Field(None, exclude=True)
 
-    def study(self, **options: Any) -> Study:
-        """Load the variants, with the ``options`` and the errors of :func:`.study.study_of`."""
+    def load_study(self, **options: Any) -> Study:
+        """Load the variants, with the ``options`` and the errors of :func:`.study.build_study`."""
         options.setdefault("listed", [Point(tuple(point.items())) for point in self.listed_points])
         given = self.scenario, self.overrides, self.axes, self.seed, self.runs, self.data
-        study = study_of(self.params.name, *given, subsystems=self.subsystems, **options)
+        study = build_study(self.params.name, *given, subsystems=self.subsystems, **options)
         default = self.params.default_runs
         if default > 1 and study.base.own["runs"] == 1:
             # The default counts as the file's own number, so the folder's name does not show it.
@@ -186,10 +191,10 @@ def restore_request(folder: Path, plan: Mapping[str, Any], params: StudyKind, *,
     """
     provenance, path = Provenance.model_validate(plan), folder.absolute() / SOURCE
     original, recorded = provenance.scenario_file, [provenance.scenario_file.parent, *provenance.data]
-    if trust_level() is Trust.ALL and original.is_file() and (use_original or not path.is_file()):
+    if get_trust_level() is Trust.ALL and original.is_file() and (use_original or not path.is_file()):
         path, data = original, provenance.data
     elif path.is_file():
-        data = input_dirs(path.parent, recorded)
+        data = list_input_dirs(path.parent, recorded)
         # List everything that needs trust at once; loading the study stops at the first variant with a problem.
         points = [(), *(Point(tuple(point["axes"].items())).overrides for point in plan["points"])]
         settings = [[*plan["overrides"], *point] for point in points]

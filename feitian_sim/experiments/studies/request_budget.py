@@ -44,7 +44,7 @@ def choose_request_budget(loaded: Loaded, values: Iterable[str]) -> int:
     rates = _sum_arrival_rates(scenario)
     total_rate = sum(rates.values())
     percentile = max((PERCENTILES.get(name.rpartition(".")[2], 0.0) for name in values), default=0.0)
-    clients = sum(config.client_count(scenario.cluster.server_count) or 1 for config in loads if config.arrival is None)
+    clients = sum(config.count_clients(scenario.cluster.server_count) or 1 for config in loads if config.arrival is None)
     needs = [
         _MIN_REQUESTS,
         _TAIL_REQUESTS / (1 - percentile) / _find_rarest_share(rates),

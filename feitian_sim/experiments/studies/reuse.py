@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
 
-from feitian_sim.experiments.results.manifest import versions
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.results.manifest import read_versions
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from feitian_sim.experiments.studies.request import StudyRequest, read_plan_entry
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
@@ -29,17 +29,17 @@ class StudyIdentity:
     @classmethod
     def of(cls, request: StudyRequest, study: Study) -> StudyIdentity:
         """Return the identity of a study that was prepared from ``request``."""
-        name = request.params.folder_name(study)
+        name = request.params.build_folder_name(study)
         if request.subsystems != SUBSYSTEMS:
             return cls(study=name, source_hash="", unhashed_input="the study has subsystems of your own")
         for part in study.plugins:
             reason = "a policy was passed from Python" if part.own.is_in_session else find_unhashed_input(part.file)
             if reason:
                 return cls(study=name, source_hash="", unhashed_input=reason)
-        code_hash = source_hash()
+        code_hash = compute_source_hash()
         if study.plugins:
             # Unlike the simulator, a plug-in may give other results with other versions of the libraries.
-            code_hash = sha256(repr((code_hash, platform.python_version(), versions())).encode()).hexdigest()
+            code_hash = sha256(repr((code_hash, platform.python_version(), read_versions())).encode()).hexdigest()
         return cls(study=name, source_hash=code_hash, unhashed_input="")
 
     def has_same_code(self, folder: Path) -> bool:

@@ -14,7 +14,7 @@ from typing import ClassVar, Literal
 from feitian_sim.experiments.answer.answer import TIMELINE_FILE, Answer, answer_of, store_answer
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import join_inside, remove
-from feitian_sim.experiments.results.manifest import RunRecord, total_digest
+from feitian_sim.experiments.results.manifest import RunRecord, combine_digests
 from feitian_sim.experiments.results.reader import BASELINE
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import ProgressReporter
@@ -51,9 +51,9 @@ class Run(StudyKind):
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`.request.StudyKind`."""
-        return request.study(own_sweep="ignored").with_warnings()
+        return request.load_study(own_sweep="ignored").with_warnings()
 
-    def folder_name(self, study: Study) -> str:
+    def build_folder_name(self, study: Study) -> str:
         """See :class:`.request.StudyKind`."""
         return study.base.result_name
 
@@ -61,9 +61,9 @@ class Run(StudyKind):
         """See :class:`.request.StudyKind`."""
         return study.base.scenario.baseline or super().has_several_tasks(study)
 
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[Experiment]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[Experiment]]:
         """See :class:`.request.StudyKind`. Raises ScenarioError if a run fails in another process."""
-        tasks, count = self._tasks(study, context), study.run_count
+        tasks, count = self._create_tasks(study, context), study.run_count
         records: list[RunRecord] = []
         for task, outcome in zip(tasks, (yield tasks), strict=True):
             if records and records[-1].violation:
@@ -76,8 +76,8 @@ class Run(StudyKind):
         violated = len(records) - 1 if records[-1].violation and len(records) <= count else None
         return _write_results(study, context, tasks[0].folder, records[:count], records[-1].violation, violated)
 
-    def _tasks(self, study: Study, context: Context) -> list[Task]:
-        tasks = [replace(task, events=self.events, is_standalone=True) for task in study.tasks(context.folder)]
+    def _create_tasks(self, study: Study, context: Context) -> list[Task]:
+        tasks = [replace(task, events=self.events, is_standalone=True) for task in study.create_tasks(context.folder)]
         if study.base.scenario.baseline:
             folder = run_folder(join_inside(context.folder, "runs", BASELINE), 0)
             tasks.append(replace(tasks[0], folder=folder, variant=BASELINE, events="", without_faults=True))
@@ -102,8 +102,8 @@ def _write_results(
         name=loaded.scenario.name,
         seed=loaded.scenario.seed,
         runs=len(records),
-        digest=total_digest([record.digest for record in records]),
-        metrics=summaries.estimates(records, summaries.units_of(metrics)),
+        digest=combine_digests([record.digest for record in records]),
+        metrics=summaries.estimate_metrics(records, summaries.index_units(metrics)),
         # Expectations are about complete runs.
         verdicts=() if violation else summaries.evaluate_expectations(loaded.expectations, records),
         violation=f"{violation[0]}{where}" if violation else "",
@@ -115,8 +115,8 @@ def _write_results(
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
     answer = answer_of(loaded, first, open_stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
     answer = replace(answer, violated_run=number)
-    document = summary.document(summaries.definitions_of(metrics)) | {"answer": store_answer(answer, context.folder)}
-    summaries.write_csv(context.folder / "summary.csv", records, summaries.units_of(metrics))
+    document = summary.dump(summaries.index_definitions(metrics)) | {"answer": store_answer(answer, context.folder)}
+    summaries.write_csv(context.folder / "summary.csv", records, summaries.index_units(metrics))
     write_json(context.folder / Run.document_file, document)
     return StudyResult(
         study,

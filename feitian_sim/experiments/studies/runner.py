@@ -21,18 +21,18 @@ from feitian_sim.experiments.results.manifest import (
     RESULTS_FORMAT,
     RunRecord,
     Setup,
+    build_manifest,
     describe_file,
-    document,
-    wall_clock,
+    read_wall_clock,
 )
 from feitian_sim.experiments.results.ownership import is_presentation, list_own_files, read_task_files
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.store import StagedFolder, stage_folder, wrap_os_errors
 from feitian_sim.experiments.results.summary import write_json
-from feitian_sim.experiments.runs.executors import DaskEngine, Engine, LocalEngine, engine_of
+from feitian_sim.experiments.runs.executors import DaskEngine, Engine, LocalEngine, create_engine
 from feitian_sim.experiments.runs.progress import ACTIVITY, Step
 from feitian_sim.experiments.runs.run_folder import is_intact, list_run_folders, read_record, remove_unfinished
-from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.same_code import compute_source_hash
 from feitian_sim.experiments.runs.segments import join_segments
 from feitian_sim.experiments.runs.task import Job, PluginReason, Task, isolate
 from feitian_sim.experiments.studies.axis_checks import (
@@ -92,7 +92,7 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
             execution.notify(f"no run is taken from {earlier}: {obstacle}")
         return not obstacle
 
-    name = identity.study if stored is None else StagedFolder.final_name(stored)
+    name = identity.study if stored is None else StagedFolder.derive_final_name(stored)
     sources = read_source_files(study)
     with stage_folder(execution.output, name, is_reusable, sources) as folder:
         runner = _Runner(request, study, folder, execution, identity, sources)
@@ -114,7 +114,7 @@ def _fit_engine(kind: StudyKind, study: Study, execution: Execution) -> Engine:
     engine = execution.engine
     if execution.chooses_jobs:
         jobs = kind.choose_jobs(study)
-        return DaskEngine(engine.address, jobs) if isinstance(engine, DaskEngine) else engine_of("local", jobs)
+        return DaskEngine(engine.address, jobs) if isinstance(engine, DaskEngine) else create_engine("local", jobs)
     if isinstance(engine, LocalEngine) and (jobs := kind.count_fitting_jobs(study)) < engine.jobs:
         execution.notify(f"the memory is enough for {jobs} of the {engine.jobs} jobs at once")
         return LocalEngine(jobs)
@@ -134,7 +134,7 @@ class _Runner:
         sources: Mapping[str, bytes],
     ) -> None:
         self._request, self._kind, self._study = request, request.params, study
-        self._folder, self._execution, self._started = folder, execution, wall_clock()
+        self._folder, self._execution, self._started = folder, execution, read_wall_clock()
         self._identity = identity
         self._sources = sources
         self._context = Context(folder.path, folder.final, execution)
@@ -157,7 +157,7 @@ class _Runner:
         with wrap_os_errors(folder.final), closing(self._execution.engine):
             write_files(folder.path, self._sources)
             self._write_plan()
-            steps = self._kind.steps(self._study, self._context)
+            steps = self._kind.run_steps(self._study, self._context)
             try:
                 while True:
                     outcomes = self._execute(steps.send(outcomes))  # type: ignore[arg-type]
@@ -189,7 +189,7 @@ class _Runner:
         """Whether the folder that this study replaces has the same results."""
         final = self._folder.final
         is_same_study = self._identity.has_same_code(final) and self._identity.has_same_study(final)
-        return is_same_study and _digest_in(final) == result.digest
+        return is_same_study and _read_digest(final) == result.digest
 
     def _name_original_files(self, reason: str) -> str:
         """Return why a task failed, with the user's files in place of the copies that a resumed study reads."""
@@ -213,7 +213,7 @@ class _Runner:
         engine = self._execution.engine
         if missing and not self._is_stopped(tasks):
             ACTIVITY.step = self._describe_progress().label
-            for number, outcome in engine.outcomes(dict(enumerate(missing))):
+            for number, outcome in engine.run_tasks(dict(enumerate(missing))):
                 outcomes[missing[number].folder] = (
                     self._name_original_files(outcome) if isinstance(outcome, str) else outcome
                 )
@@ -322,7 +322,9 @@ class _Runner:
         with suppress(OSError):
             remove_unfinished(folder.path)
             remove_files(folder.path, filter(self._is_written_last, list_files(folder.path)))
-            runs = (run for point in study.points for run in list_run_folders(study.folder_of(folder.path, point)))
+            runs = (
+                run for point in study.points for run in list_run_folders(study.locate_point_folder(folder.path, point))
+            )
             records = tuple(filter(None, map(read_record, runs)))
             self._write_manifest(StudyResult(study, {}, "", None, records=records), "interrupted")
         with suppress(EnvironmentFailure):
@@ -376,12 +378,12 @@ class _Runner:
     def _write_manifest(self, result: StudyResult[Any], status: str) -> None:
         root, study, provenance = self._folder.path, result.study, self._provenance
         base, scenario = study.base, study.base.scenario
-        write_file(root, _RESOLVED, base.resolved_yaml())
+        write_file(root, _RESOLVED, base.format_resolved_yaml())
         about: dict[str, Any] = {
             "kind": self._kind.name,
             "name": scenario.name,
             "config_hash": base.config_hash,
-            "source_hash": source_hash(),
+            "source_hash": compute_source_hash(),
             "inputs": dict(base.inputs),
             "scenario_file": str(provenance.scenario_file),
             "base_dir": str(provenance.scenario_file.parent),
@@ -397,12 +399,12 @@ class _Runner:
             "variants": {path.relative_to(root).as_posix(): label for path, label in self._variants.items()},
         }
         if study.axes:
-            resolved = base.resolved_data()
+            resolved = base.dump_resolved_data()
             about["axes"] = study.axes
             about["resolved_overrides"] = [compute_overrides(resolved, each.scenario) for each in study.variants.values()]
             if study.is_listed or study.rejected:
                 about["listed_points"] = [dict(point.values) for point in study.points]
-        manifest = document(status=status, started=self._started, records=result.records, **about)
+        manifest = build_manifest(status=status, started=self._started, records=result.records, **about)
         digest = result.digest or manifest["digest"]
         write_json(root / MANIFEST, {**manifest, "digest": digest, "files": self._describe_files()})
 
@@ -420,7 +422,7 @@ class _Runner:
         return files
 
 
-def _digest_in(folder: Path) -> str:
+def _read_digest(folder: Path) -> str:
     try:
         return StudyFolder(folder).digest
     except EnvironmentFailure:

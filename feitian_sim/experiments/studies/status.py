@@ -36,7 +36,7 @@ class Status:
     left_cpu_seconds: float | None
     directory: Path
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """The status for a JSON document."""
         return {"schema_version": SCHEMA_VERSION, **asdict(self), "directory": str(self.directory)}
 
@@ -45,7 +45,7 @@ def locate_study(directory: Path) -> Path:
     """Return a study's current folder: the partial, the interrupted or the final one. Raises EnvironmentFailure."""
     # The user may name a link to the folder; the names that are derived from it must not be links.
     directory = Path(os.path.realpath(directory)) if directory.is_symlink() else directory.absolute()
-    name = StagedFolder.final_name(directory)
+    name = StagedFolder.derive_final_name(directory)
     staged = StagedFolder(directory.with_name(name))
     named_study = read_plan_entry(check_tree(directory), "study")
     for present in (staged.path, staged.interrupted, staged.final):
@@ -64,10 +64,10 @@ def locate_study(directory: Path) -> Path:
 def list_stopped_studies(root: Path) -> list[str]:
     """Names of the studies under ``root`` that were killed or interrupted."""
     plans = (path for pattern in (".*.partial", "*.interrupted") for path in root.glob(f"{pattern}/{PLAN}"))
-    return sorted({StagedFolder.final_name(path.parent) for path in plans})
+    return sorted({StagedFolder.derive_final_name(path.parent) for path in plans})
 
 
-def status_of(directory: Path) -> Status:
+def read_status(directory: Path) -> Status:
     """Return the status of the study for ``directory``. Raises EnvironmentFailure if there is no such study."""
     folder = locate_study(directory)
     plan = read_plan(folder)
@@ -78,9 +78,9 @@ def status_of(directory: Path) -> Status:
         manifest = {"status": "interrupted"}
     if not folder.is_dir():
         # The study has finished meanwhile, and its folder has its final name.
-        return status_of(directory)
+        return read_status(directory)
     runs = max(int(plan.get("runs_in_all", len(plan["points"]) * int(plan["runs_of_each"]))), len(spent_s))
-    is_running = is_held(folder.parent / f".{StagedFolder.final_name(folder)}.lock")
+    is_running = is_held(folder.parent / f".{StagedFolder.derive_final_name(folder)}.lock")
     return Status(
         name=plan["name"],
         state="running" if is_running else str(manifest["status"]).replace("interrupted", "stopped"),

@@ -36,7 +36,7 @@ from feitian_sim.scenario.platform.layouts import compute_layout_key
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
 from feitian_sim.scenario.source.in_memory import Origin
-from feitian_sim.scenario.source.overrides import index_overrides, key_path, split
+from feitian_sim.scenario.source.overrides import index_overrides, parse_key_path, split
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 Axes = dict[str, tuple[str, ...]]
@@ -67,7 +67,7 @@ class Point:
     @property
     def folder(self) -> str:
         """Path under ``runs/``, with one level per axis."""
-        return "/".join(f"{key}={_safe(value)}" for key, value in self.values) or "unchanged"
+        return "/".join(f"{key}={_sanitize_for_path(value)}" for key, value in self.values) or "unchanged"
 
     @property
     def texts(self) -> dict[str, str]:
@@ -157,17 +157,17 @@ class Study:
         """Number of runs per point."""
         return self.base.scenario.runs
 
-    def folder_of(self, folder: Path, point: Point) -> Path:
+    def locate_point_folder(self, folder: Path, point: Point) -> Path:
         """Return the folder of a point's runs in the results folder ``folder``."""
         is_single = self.kind in ("run", "sensitivity") and not point.values
         return join_inside(folder, "runs", BASE if is_single else point.folder)
 
-    def tasks(self, folder: Path, runs_of: Mapping[Point, int] | None = None) -> list[Task]:
+    def create_tasks(self, folder: Path, runs_of: Mapping[Point, int] | None = None) -> list[Task]:
         """Return a task for each point and run, in that order. ``runs_of`` replaces :attr:`run_count`."""
         tasks = []
         for point, variant in self.variants.items():
             count = self.run_count if runs_of is None else runs_of.get(point, 0)
-            spec, runs = ScenarioSpec.of(variant, count), self.folder_of(folder, point)
+            spec, runs = ScenarioSpec.of(variant, count), self.locate_point_folder(folder, point)
             for run in range(count):
                 layout_key = compute_layout_key(variant, run)
                 tasks.append(Task(spec, run_folder(runs, run), point.label, run, layout_key=layout_key))
@@ -178,7 +178,7 @@ class Study:
         """Return all runs of each point in the results folder ``folder``, as the basis of an answer."""
         runs = range(self.run_count)
         return tuple(
-            Basis(point.name, tuple(run_folder(self.folder_of(folder, point), run) for run in runs))
+            Basis(point.name, tuple(run_folder(self.locate_point_folder(folder, point), run) for run in runs))
             for point in self.points
         )
 
@@ -239,7 +239,7 @@ class Study:
         )
 
 
-def study_of(
+def build_study(
     kind: str,
     path: str | Origin,
     overrides: Sequence[str],
@@ -271,8 +271,8 @@ def study_of(
     has_axes = bool(axes or base.scenario.sweep or base.scenario.variants)
     is_varied = own_sweep == "required" or (own_sweep == "optional" and has_axes)
     adds_conditions = own_sweep == "required"
-    axes = axes_of(base, axes, adds_conditions=adds_conditions) if is_varied and not listed else {}
-    varied = _axes_over(listed) or axes
+    axes = resolve_axes(base, axes, adds_conditions=adds_conditions) if is_varied and not listed else {}
+    varied = _collect_axes(listed) or axes
     check_overlaps(base.scenario, varied)
     selections = [override for override in overrides if override.partition("=")[0].strip() == CONDITION]
     if selections and varied:
@@ -281,7 +281,7 @@ def study_of(
         written = load(path, others, seed, runs, data, subsystems, lint=False).scenario
         check_overlaps(written, varied | {CONDITION: tuple(each.partition("=")[2].strip() for each in selections)})
     variants, rejected = {}, {}
-    for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or points_of(axes):
+    for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or expand_axes(axes):
         try:
             variants[point] = load_at(point, lint) if point.values else base
         except PluginError:
@@ -292,12 +292,12 @@ def study_of(
             rejected[point] = str(error)
     if not variants:
         raise ScenarioError(f"no point gives a valid scenario; the first: {next(iter(rejected.values()))}")
-    axes = _axes_over(variants) if listed else axes
+    axes = _collect_axes(variants) if listed else axes
     _check_folders(axes)
     return Study(kind, base, axes, variants, rejected, bool(listed), given_overrides=tuple(overrides))
 
 
-def axes_of(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axes:
+def resolve_axes(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axes:
     """Return the ``given`` axes, or else the scenario's own variants and sweep; then its named conditions.
 
     If ``--set`` fixes a key of the scenario's own sweep, that axis keeps only the fixed value. Raises ScenarioError if
@@ -307,7 +307,7 @@ def axes_of(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axe
         path: (format_value(value),) for path, value in index_overrides(loaded.overrides).items()
     }
     own = {
-        key: fixed.get(key_path(key)) or tuple(format_value(value) for value in values)
+        key: fixed.get(parse_key_path(key)) or tuple(format_value(value) for value in values)
         for key, values in loaded.scenario.sweep.items()
     }
     if loaded.scenario.variants:
@@ -323,7 +323,7 @@ def axes_of(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axe
     return axes
 
 
-def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
+def expand_axes(axes: Mapping[str, Sequence[str]]) -> list[Point]:
     """Return all combinations of the axis values, with the last axis varying fastest."""
     named = [[(key, value) for value in values] for key, values in axes.items()]
     return create_points(map(dict, itertools.product(*named)))
@@ -332,7 +332,7 @@ def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
 def create_points(settings: Iterable[Mapping[str, str]]) -> list[Point]:
     """Return all points of a study, with distinct labels, from the value of each key at each point."""
     points = [Point(tuple(values.items())) for values in settings]
-    details = {key: choose_detail(key, values) for key, values in _axes_over(points).items()}
+    details = {key: choose_detail(key, values) for key, values in _collect_axes(points).items()}
     return [replace(point, details=details) for point in points]
 
 
@@ -340,15 +340,15 @@ def read_points(document: Mapping[str, Any]) -> list[Point]:
     """Return the points of a study from its manifest."""
     if "listed_points" in document:
         return create_points(document["listed_points"])
-    return points_of(document["axes"])
+    return expand_axes(document["axes"])
 
 
-def _axes_over(points: Iterable[Point]) -> Axes:
+def _collect_axes(points: Iterable[Point]) -> Axes:
     """Return the distinct values of each key, in order of appearance."""
     values: dict[str, dict[str, None]] = {}
     for key, value in (pair for point in points for pair in point.values):
         values.setdefault(key, {})[value] = None
-    return {key: tuple(found) for key, found in values.items()}
+    return {key: tuple(distinct) for key, distinct in values.items()}
 
 
 def _check_folders(axes: Axes) -> None:
@@ -356,10 +356,10 @@ def _check_folders(axes: Axes) -> None:
     for key, values in axes.items():
         by_folder: dict[str, str] = {}
         for value in values:
-            if (other := by_folder.setdefault(_safe(value), value)) != value:
+            if (other := by_folder.setdefault(_sanitize_for_path(value), value)) != value:
                 raise ScenarioError(
-                    f"the values {other!r} and {value!r} of the axis {key} would share the folder {_safe(value)!r}: "
-                    "write one of them differently"
+                    f"the values {other!r} and {value!r} of the axis {key} would share the folder "
+                    f"{_sanitize_for_path(value)!r}: write one of them differently"
                 )
 
 
@@ -386,7 +386,7 @@ def _format_item(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
-def _safe(value: str) -> str:
+def _sanitize_for_path(value: str) -> str:
     """Sanitize a value for use in a path; a long value is truncated and suffixed with its hash."""
     kept = "".join(letter if letter.isalnum() or letter in "-_.:=, " else "_" for letter in value)
     if len(kept) > _FOLDER_LENGTH_MAX:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from feitian_sim.experiments.studies.incidents import list_rebalancer_settings
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.scenario.roles import machines_added_later
+from feitian_sim.scenario.roles import list_machines_added_later
 
 
 def warn_of_shared_rule(study: Study) -> Iterator[Diagnostic]:
@@ -31,7 +31,7 @@ def warn_of_missing_rebalancer(study: Study) -> Iterator[Diagnostic]:
         for point, variant in study.variants.items()
         if variant.scenario.pangu
         and variant.scenario.pangu.dataset
-        and machines_added_later(variant.scenario)
+        and list_machines_added_later(variant.scenario)
         and list_rebalancer_settings(variant)
     )
     # Where the rebalancer is what varies, its absence is intended.

@@ -278,7 +278,7 @@ class _Window:
             return _Measurement(quantity, None)
         # A mean that left out a run without a success would look too good.
         is_withheld = not stats.succeeded or (statistic == "p99" and not self.has_tail)
-        return _Measurement(quantity, stats.latency(f"{statistic}_s"), is_withheld=is_withheld)
+        return _Measurement(quantity, stats.get_latency(f"{statistic}_s"), is_withheld=is_withheld)
 
     def _create_count(self, label: str, better: Direction | None, category: Category, count: int) -> _Measurement:
         quantity = self._create_quantity(f"{label}_count", label, "", better=better, category=category)

@@ -11,12 +11,12 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any, ClassVar
 
-from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.answer.goals import expand_metric_names
 from feitian_sim.experiments.answer.simulated_share import describe_model
 from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest
-from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, combine_digests
+from feitian_sim.experiments.results.statistics import estimate_over_runs
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
@@ -27,7 +27,7 @@ from feitian_sim.kernel.measures.diagnostic import create_failure, create_warnin
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.units import SECOND, parse_numbers
 from feitian_sim.scenario.lint.model_support import list_batched
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.model import ExpectedFailure
 
 #: Ending of a column's name for each unit, as in metrics.
@@ -42,7 +42,7 @@ class FailedRun:
     run: int
     reason: str
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Serialize the failure for JSON."""
         return {"axes": dict(self.point.values), "run": self.run, "reason": self.reason}
 
@@ -84,11 +84,11 @@ class Sweep(StudyKind):
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
-        study = request.study()
+        study = request.load_study()
         text = "baseline has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"
         return study.with_warnings(*[create_warning("baseline-ignored", text)] * study.base.scenario.baseline)
 
-    def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
+    def run_steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
         outcomes = yield from run_points(study, context)
         measurements = measure_runs(list_stored_runs(study, outcomes, context.folder))
@@ -96,9 +96,9 @@ class Sweep(StudyKind):
 
 
 def run_points(study: Study, context: Context, runs_of: Mapping[Point, int] | None = None) -> Steps[Outcomes]:
-    """Run the tasks of all points; see :meth:`..studies.study.Study.tasks`."""
-    tasks = study.tasks(context.folder, runs_of)
-    points = {study.folder_of(context.folder, point): point for point in study.points}
+    """Run the tasks of all points; see :meth:`..studies.study.Study.create_tasks`."""
+    tasks = study.create_tasks(context.folder, runs_of)
+    points = {study.locate_point_folder(context.folder, point): point for point in study.points}
     ended = [(points[task.folder.parent], task.run, got) for task, got in zip(tasks, (yield tasks), strict=True)]
     records = tuple((point, outcome) for point, _, outcome in ended if isinstance(outcome, RunRecord))
     expectations = study.base.expectations
@@ -127,7 +127,7 @@ def list_stored_runs(study: Study, outcomes: Outcomes, folder: Path) -> list[Sto
         StoredRun(
             label=point.label,
             record=record,
-            folder=run_folder(study.folder_of(folder, point), record.run),
+            folder=run_folder(study.locate_point_folder(folder, point), record.run),
             loaded=study.variants[point],
             condition=point.condition,
         )
@@ -137,12 +137,12 @@ def list_stored_runs(study: Study, outcomes: Outcomes, folder: Path) -> list[Sto
 
 def write_results(study: Study, outcomes: Outcomes, measurements: Measurements, folder: Path) -> StudyResult[Outcomes]:
     """Write ``summary.json`` and ``summary.csv`` over all runs, and return the result."""
-    records, units = tuple(record for _, record in outcomes.records), summaries.units_of(tuple(library()))
-    columns = {key: _column(key, values) for key, values in study.axes.items()}
+    records, units = tuple(record for _, record in outcomes.records), summaries.index_units(tuple(build_metric_table()))
+    columns = {key: _format_axis_column(key, values) for key, values in study.axes.items()}
     settings = [dict(point.values) for point, _ in outcomes.records]
     cells = [[columns[key][1][given[key]] if key in given else "" for key in columns] for given in settings]
     summaries.write_csv(folder / "summary.csv", records, units, [header for header, _ in columns.values()], cells)
-    summary = _summary(study, outcomes, measurements, units, folder)
+    summary = _build_summary(study, outcomes, measurements, units, folder)
     summaries.write_json(folder / Sweep.document_file, summary)
     document = {
         **{key: summary[key] for key in ("schema_version", "scenario", "seed", "failed")},
@@ -157,7 +157,7 @@ def write_results(study: Study, outcomes: Outcomes, measurements: Measurements, 
                 "axes": dict(point.values),
                 "run": record.run,
                 "digest": record.digest,
-                "metrics": {name: summaries.plain(value) for name, value in record.values.items()},
+                "metrics": {name: summaries.dump_number(value) for name, value in record.values.items()},
             }
             for point, record in outcomes.records
         ],
@@ -179,7 +179,7 @@ def write_results(study: Study, outcomes: Outcomes, measurements: Measurements, 
     )
 
 
-def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
+def _format_axis_column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     """Return an axis's CSV column header, and a mapping from its values to cell text.
 
     Units move to the header: ``30s`` becomes 30 in a column whose name ends in ``_s``.
@@ -188,7 +188,7 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     if numbers is None:
         return key, {value: value for value in values}
     unit, parsed = numbers
-    cells = {value: str(summaries.plain(number)) for value, number in zip(values, parsed, strict=True)}
+    cells = {value: str(summaries.dump_number(number)) for value, number in zip(values, parsed, strict=True)}
     return key + _ENDINGS[unit], cells
 
 
@@ -197,12 +197,14 @@ def _describe_measurements(measurements: Measurements, label: str) -> list[dict[
     runs = list(measurements.values[label].values())
     units = {name: quantity.unit for name, quantity in measurements.quantities.items()}
     return [
-        summaries.metric_row(estimate)
+        summaries.dump_estimate(estimate)
         | {
             "label": measurements.quantities[estimate.name].goal.label,
-            "by_run": [summaries.plain(values[estimate.name]) if estimate.name in values else None for values in runs],
+            "by_run": [
+                summaries.dump_number(values[estimate.name]) if estimate.name in values else None for values in runs
+            ],
         }
-        for estimate in over_runs(runs, units)
+        for estimate in estimate_over_runs(runs, units)
     ]
 
 
@@ -226,12 +228,12 @@ def _list_shared_settings(study: Study) -> list[str]:
     return [texts[0] for texts in zip(*variants, strict=True) if len(set(texts)) == 1]
 
 
-def _summary(
+def _build_summary(
     study: Study, outcomes: Outcomes, measurements: Measurements, units: dict[str, str], folder: Path
 ) -> dict[str, Any]:
     base = study.base
     finished = [record for _, record in outcomes.records]
-    show = value_names(base.scenario.shown_metrics, library())
+    show = expand_metric_names(base.scenario.shown_metrics, build_metric_table())
     rows = list_table_rows(list_stored_runs(study, outcomes, folder), measurements, show)
     return {
         "schema_version": SCHEMA_VERSION,
@@ -239,7 +241,7 @@ def _summary(
         "question": base.scenario.question or "",
         "seed": base.scenario.seed,
         "runs": base.scenario.runs,
-        "digest": total_digest([record.digest for record in finished]),
+        "digest": combine_digests([record.digest for record in finished]),
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
         "shared_settings": _list_shared_settings(study),
@@ -252,10 +254,10 @@ def _summary(
                 "axes": dict(point.values),
                 "events": [record.events for record in records],
                 "digests": [record.digest for record in records],
-                "metrics": [summaries.metric_row(estimate) for estimate in summaries.estimates(records, units)],
+                "metrics": [summaries.dump_estimate(estimate) for estimate in summaries.estimate_metrics(records, units)],
                 "measurements": _describe_measurements(measurements, point.label),
                 "expectations": [
-                    summaries.expectation_row(verdict)
+                    summaries.dump_verdict(verdict)
                     | (
                         {"expected": True}
                         if not verdict.held and find_declared_failure(study, point, verdict.metric)
@@ -266,5 +268,5 @@ def _summary(
             }
             for point, records in outcomes.by_point.items()
         ],
-        "failed": [failure.document() for failure in outcomes.failed],
+        "failed": [failure.dump() for failure in outcomes.failed],
     }

@@ -49,7 +49,7 @@ class Evidence:
 
 def locate_evidence() -> Path:
     """Return the shipped file: a JSON list with the fields of a ``kind`` and of its ``evidence`` for each row."""
-    return shipped_files.folder() / "validation" / "evidence.json"
+    return shipped_files.locate_folder() / "validation" / "evidence.json"
 
 
 def read_evidence() -> dict[QuestionKind, Evidence]:

@@ -15,13 +15,13 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.validation_config import RecordedSeries
 from feitian_sim.shennong.alarms import AlarmEvaluator
 from feitian_sim.shennong.config import ShennongConfig
-from feitian_sim.shennong.rules import rules_in_force
+from feitian_sim.shennong.rules import build_active_rules
 from feitian_sim.shennong.rules.rule import Rule, Seen, Subjects
 
 _WHAT = "It is a recorded series of this validation, or its labels"
@@ -35,11 +35,11 @@ def count_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
     file, labels = (
         find_data_file(name, loaded.base_dir, loaded.data_dirs, _WHAT) for name in (series.file, series.labels)
     )
-    times, values = _samples(file)
-    windows = _windows(labels, file.name)
+    times, values = _read_samples(file)
+    windows = _read_fault_windows(labels, file.name)
     is_faulty = [any(first <= time <= last for first, last in windows) for time in times]
     with report_user_errors(tuple(part.own for part in loaded.policies)):
-        fires = _fires(_rule(loaded.reload_plugins(), series.rule), times, values)
+        fires = _evaluate_alarm(_load_rule(loaded.reload_plugins(), series.rule), times, values)
     pairs = list(zip(fires, is_faulty, strict=True))[int(series.learn * len(times)) :]
     return {
         "true-alarms": pairs.count((True, True)),
@@ -49,29 +49,31 @@ def count_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
     }
 
 
-def _rule(loaded: Loaded, name: str) -> Rule:
+def _load_rule(loaded: Loaded, name: str) -> Rule:
     config = loaded.scenario.shennong or ShennongConfig()
     own = {part.key: part for part in loaded.policies}
-    found = rules_in_force(config.rules, lambda key: own[key].create(), config.rule_set)
-    rules = {rule.name: rule for rule in found}
+    in_force = build_active_rules(config.rules, lambda key: own[key].create(), config.rule_set)
+    rules = {rule.name: rule for rule in in_force}
     if name not in rules:
-        raise ScenarioError(f"{loaded.path}: validation: shennong.rules has no rule {name!r}{suggestion(name, rules)}")
+        raise ScenarioError(
+            f"{loaded.path}: validation: shennong.rules has no rule {name!r}{format_suggestion(name, rules)}"
+        )
     return rules[name]
 
 
-def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
+def _evaluate_alarm(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
     """For each sample, whether the alarm is firing after its evaluation."""
-    book, subjects = AlarmEvaluator([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
-    found = []
+    evaluator, subjects = AlarmEvaluator([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
+    firing = []
     for time, value in zip(times, values, strict=True):
         now_ns = int((time - times[0]).total_seconds() + 1) * SECOND
         columns = tuple(np.array([value]) for _ in rule.metrics)
-        book.evaluate(now_ns, {rule.name: Seen(now_ns, subjects, columns, np.array([now_ns]))})
-        found.append(bool(book.firing))
-    return found
+        evaluator.evaluate(now_ns, {rule.name: Seen(now_ns, subjects, columns, np.array([now_ns]))})
+        firing.append(bool(evaluator.firing))
+    return firing
 
 
-def _samples(file: Path) -> tuple[list[datetime], list[float]]:
+def _read_samples(file: Path) -> tuple[list[datetime], list[float]]:
     with open_text(file) as text:
         reader = csv.DictReader(text)
         check_columns(file, 1, reader.fieldnames or (), ("timestamp", "value"))
@@ -82,7 +84,7 @@ def _samples(file: Path) -> tuple[list[datetime], list[float]]:
     return [time for time, _ in rows], [value for _, value in rows]
 
 
-def _windows(labels: Path, name: str) -> list[tuple[datetime, datetime]]:
+def _read_fault_windows(labels: Path, name: str) -> list[tuple[datetime, datetime]]:
     """Return the start and end time of each labelled fault in the series ``name``."""
     with open_text(labels) as text:
         try:

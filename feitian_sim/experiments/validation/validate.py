@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.manifest import list_reported
-from feitian_sim.experiments.results.statistics import interval, mean
-from feitian_sim.experiments.results.summary import plain
+from feitian_sim.experiments.results.statistics import compute_confidence_interval, mean
+from feitian_sim.experiments.results.summary import dump_number
 from feitian_sim.experiments.runs.executors import map_in_workers
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
@@ -27,7 +27,7 @@ from feitian_sim.experiments.validation.recorded_alarms import count_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
 from feitian_sim.kernel.cores import count_usable_cores
 from feitian_sim.kernel.measures.diagnostic import format_warnings
-from feitian_sim.kernel.measures.metric import AtLeast, Tables, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, get_upper_bound
 from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
@@ -41,8 +41,8 @@ from feitian_sim.scenario.validation_config import (
     ValidationClass,
     ValidationConfig,
     parse_published,
-    reference_of,
-    unit_of,
+    read_reference_value,
+    resolve_unit,
 )
 
 #: Changes to the scenario file, in the form of ``--set``.
@@ -90,7 +90,9 @@ class Validated:
         if self.ok or self.simulated is None:
             return False
         max_distance = abs(self.accepted - self.published) + (self.tolerance or 0.0)
-        return all(abs(value - self.published) <= max_distance for value in (self.simulated, upper_bound(self.simulated)))
+        return all(
+            abs(value - self.published) <= max_distance for value in (self.simulated, get_upper_bound(self.simulated))
+        )
 
     @property
     def verdict(self) -> str:
@@ -103,15 +105,15 @@ class Validated:
             return FAILED
         return OK if self.ok else GAP
 
-    def document(self) -> dict[str, Any]:
+    def dump(self) -> dict[str, Any]:
         """Return this result as a JSON-serialisable dict."""
         return {
             "name": self.name,
             "quantity": self.quantity,
-            "published": plain(self.published),
-            "simulated": None if self.simulated is None else plain(self.simulated),
+            "published": dump_number(self.published),
+            "simulated": None if self.simulated is None else dump_number(self.simulated),
             "unit": self.unit,
-            "tolerance": None if self.tolerance is None else plain(self.tolerance),
+            "tolerance": None if self.tolerance is None else dump_number(self.tolerance),
             "class": self.class_,
             "verdict": self.verdict,
             "source": self.source,
@@ -147,13 +149,13 @@ def validate(
         return []
     for published in validation.quantities:
         # A number that cannot be read is reported before the simulation, not after it.
-        reference_of(path, published)
+        read_reference_value(path, published)
         _read_known_gap(path, published)
     try:
         rows = _compare_with_published(loaded, validation, data, listener, warn)
     except MissingDataError as error:
         return list_skipped_rows(loaded, str(error))
-    return rows + _not_expressed(loaded, validation)
+    return rows + _list_not_expressed(loaded, validation)
 
 
 def validate_all(
@@ -185,10 +187,10 @@ def list_skipped_rows(loaded: Loaded, reason: str) -> list[Validated]:
     validation = loaded.scenario.validation
     assert validation is not None, loaded.path
     rows = [_judge_quantity(loaded, published, [], left_out=reason) for published in validation.quantities]
-    return rows + _not_expressed(loaded, validation)
+    return rows + _list_not_expressed(loaded, validation)
 
 
-def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
+def _list_not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
     return [
         Validated(
             name=loaded.scenario.name,
@@ -212,7 +214,7 @@ def _compare_with_published(
 ) -> list[Validated]:
     # A missing solution is reported before the simulation, too.
     oracles = {
-        place: _oracle(loaded, published.table)
+        place: _read_oracle(loaded, published.table)
         for place, published in enumerate(validation.quantities)
         if published.table is not None
     }
@@ -261,10 +263,14 @@ def _estimate_durability(loaded: Loaded, validation: ValidationConfig, data: tup
     for given, wanted in requested.items():
         # The variants do without this section, which may have hundreds of rows to check each time.
         variant = load(loaded.path, overrides=(*given, "validation=null"), data=data)
-        for place, found in zip(wanted, estimator.estimates(variant, list(wanted.values())), strict=True):
+        for place, found in zip(wanted, estimator.compute_estimates(variant, list(wanted.values())), strict=True):
             published = validation.quantities[place]
             values = [] if found.amount is None else [found.amount.value]
-            error = 0.0 if found.amount is None else found.amount.error_towards(reference_of(loaded.path, published))
+            error = (
+                0.0
+                if found.amount is None
+                else found.amount.compute_error_towards(read_reference_value(loaded.path, published))
+            )
             rows[place] = replace(_judge_quantity(loaded, published, values, error=error), method=found.method)
     return rows
 
@@ -297,14 +303,14 @@ def _subtract_baseline(published: Published, values: list[list[float]]) -> list[
     if len(measured) != len(others[0]):
         # The value is missing from a run.
         return []
-    return [_more(value, other, published.is_share) for value, other in zip(measured, others[0], strict=True)]
+    return [_compute_excess(value, other, published.is_share) for value, other in zip(measured, others[0], strict=True)]
 
 
-def _more(value: float, other: float, is_share: bool) -> float:
+def _compute_excess(value: float, other: float, is_share: bool) -> float:
     """Return how much ``value`` exceeds ``other``; the result is a lower bound if either input is a lower bound."""
     minimum, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
-        for high, low in ((float(value), upper_bound(other)), (upper_bound(value), float(other)))
+        for high, low in ((float(value), get_upper_bound(other)), (get_upper_bound(value), float(other)))
     )
     return minimum if minimum == greatest else AtLeast(minimum, greatest)
 
@@ -312,8 +318,8 @@ def _more(value: float, other: float, is_share: bool) -> float:
 def _judge_quantity(
     loaded: Loaded, published: Published, values: list[float], left_out: str | None = None, error: float = 0.0
 ) -> Validated:
-    unit = unit_of(published)
-    reference = reference_of(loaded.path, published)
+    unit = resolve_unit(published)
+    reference = read_reference_value(loaded.path, published)
     simulated = mean(values) if values else None
     allowed = _compute_allowed_distance(published, reference, unit, values)
     if published.tolerance.standard_errors is not None and left_out is None:
@@ -322,7 +328,7 @@ def _judge_quantity(
     # If the simulated value is a lower bound, all possible values must agree.
     ok = simulated is not None and all(
         value <= reference if bound else allowed is not None and abs(value - reference) <= allowed
-        for value in (float(simulated), upper_bound(simulated))
+        for value in (float(simulated), get_upper_bound(simulated))
     )
     return Validated(
         name=loaded.scenario.name,
@@ -358,7 +364,7 @@ def _list_simulated_values(
         reported = list_reported([run.record for run in runs])
         return [values[published.metric] for values in reported if published.metric in values]
     assert published.table is not None
-    return [_largest_difference(run.tables, published.table, oracle) for run in runs]
+    return [_measure_largest_difference(run.tables, published.table, oracle) for run in runs]
 
 
 def _compute_allowed_distance(published: Published, reference: float, unit: str, values: list[float]) -> float | None:
@@ -370,11 +376,11 @@ def _compute_allowed_distance(published: Published, reference: float, unit: str,
         return parse_value(tolerance.absolute, unit, f"tolerance of {published.quantity}")
     if tolerance.confidence is None:
         return None
-    low_high = interval(values, tolerance.confidence)
+    low_high = compute_confidence_interval(values, tolerance.confidence)
     return None if low_high is None else (low_high[1] - low_high[0]) / 2
 
 
-def _oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
+def _read_oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
     path = find_data_file(
         table.file, loaded.base_dir, loaded.data_dirs, "It is the published solution of this validation"
     )
@@ -387,7 +393,7 @@ def _oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
             raise ScenarioError(f"{path}:{reader.line_num}: {error}") from None
 
 
-def _largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, float]) -> float:
+def _measure_largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, float]) -> float:
     """Return the largest difference between simulated and published rows; infinite if a row is unmatched."""
     columns = tables.columns(table.fact)
     if not columns:
@@ -396,7 +402,7 @@ def _largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, fl
         if name not in columns:
             raise ScenarioError(f"facts of kind {table.fact} have no column {name!r} (columns: {', '.join(columns)})")
     keys = [str(key) for key in columns[table.key].tolist()]
-    found = dict(zip(keys, columns[table.column].tolist(), strict=True))
-    if found.keys() != oracle.keys() or len(keys) != len(found):
+    simulated = dict(zip(keys, columns[table.column].tolist(), strict=True))
+    if simulated.keys() != oracle.keys() or len(keys) != len(simulated):
         return math.inf
-    return max((abs(found[key] - value) for key, value in oracle.items()), default=math.inf)
+    return max((abs(simulated[key] - value) for key, value in oracle.items()), default=math.inf)

@@ -128,7 +128,9 @@ class BorderlineCalls:
         else:
             request, attempt = self._draw.choice(self._draw.choice(self._requests)), kind
             capability = (
-                self._ill_formed() if kind == "ill-formed" else self._create_flawed_capability(request, kind, lender)
+                self._create_malformed_capability()
+                if kind == "ill-formed"
+                else self._create_flawed_capability(request, kind, lender)
             )
             series = [(0, capability), (_LEAD_NS, capability)]
         self._run(number, request, series, attempt, ended)
@@ -190,7 +192,7 @@ class BorderlineCalls:
         flawed = self._issuer.delegate(above, signer, self._me, taken)
         return self._delegate(flawed, taken) if self._draw.integer(2) else flawed
 
-    def _ill_formed(self) -> Capability:
+    def _create_malformed_capability(self) -> Capability:
         """Return a correctly signed but malformed capability (invalid pattern or overlong chain)."""
         if self._draw.integer(2):
             return self._issuer.grant(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
@@ -206,15 +208,15 @@ class BorderlineCalls:
 
     def _run(self, number: int, request: _Request, series: Series, attempt: str, ended: Ended) -> None:
         """Make the calls from a new process. ``attempt`` labels calls that must be denied; otherwise it is ""."""
-        context, key, left = self._context, self._issuer.key_of(self._me), len(series)
+        context, key, left = self._context, self._issuer.derive_key_pair(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
         machine = context.datacenter.machine(self._config.machine or context.datacenter.machines[0].name)
-        endpoint = context.kuafu.endpoint(owner, machine, context.ports(1), AttackerCredentials(self._me, key, None))
+        endpoint = context.kuafu.open_endpoint(owner, machine, context.ports(1), AttackerCredentials(self._me, key, None))
 
-        def over(reply: object) -> None:
+        def on_reply(reply: object) -> None:
             nonlocal left
             if attempt:
-                rejected = rejection_reason(reply) if isinstance(reply, CallError) else ""
+                rejected = describe_call_error(reply) if isinstance(reply, CallError) else ""
                 self._sim.emit(AttackAttempt(self._name, attempt, request.part, rejected))
             left -= 1
             if not left:
@@ -223,13 +225,13 @@ class BorderlineCalls:
 
         def call(capability: Capability) -> None:
             endpoint.renew(AttackerCredentials(self._me, key, capability))
-            endpoint.call(request.address, request.message, self._config.deadline, over, over)
+            endpoint.call(request.address, request.message, self._config.deadline, on_reply, on_reply)
 
         for after_ns, capability in series:
             owner.call_later(after_ns, call, capability)
 
 
-def rejection_reason(error: CallError) -> str:
+def describe_call_error(error: CallError) -> str:
     """Return why an attempt failed: the denial text if access was denied, otherwise the error kind."""
     return error.text if error.kind == "denied" else error.kind
 
@@ -259,19 +261,21 @@ def _list_requests(context: LoadContext) -> list[list[_Request]]:
     authority, pangu = context.cell(AuthorityCell), context.cells.find(PanguCell)
     machines = context.datacenter.machines
 
-    def kind_of(part: str, servers: Sequence[tuple[Machine, str]]) -> Callable[..., list[_Request]]:
-        def kind(message: object, *needs: tuple[str, str], is_harmless: bool = False) -> list[_Request]:
+    def create_request_builder(part: str, servers: Sequence[tuple[Machine, str]]) -> Callable[..., list[_Request]]:
+        def build_requests(message: object, *needs: tuple[str, str], is_harmless: bool = False) -> list[_Request]:
             named = tuple((permission, f"{part}://cell{path}") for permission, path in needs)
             return [_Request(part, machine, address, message, named, is_harmless) for machine, address in servers]
 
-        return kind
+        return build_requests
 
-    def at(port: int, hosts: Sequence[Machine]) -> list[tuple[Machine, str]]:
+    def list_addresses(port: int, hosts: Sequence[Machine]) -> list[tuple[Machine, str]]:
         return [(machine, f"tcp://{machine.name}:{port}") for machine in hosts]
 
-    nuwa = kind_of("nuwa", [(server.machine, server.address) for server in context.cell(NuwaCell).servers])
-    keys = kind_of("zhongkui", at(AUTHORITY_PORT, [server.machine for server in authority.servers]))
-    agents = kind_of("zhongkui", at(UPDATES_PORT, machines))
+    nuwa = create_request_builder("nuwa", [(server.machine, server.address) for server in context.cell(NuwaCell).servers])
+    keys = create_request_builder(
+        "zhongkui", list_addresses(AUTHORITY_PORT, [server.machine for server in authority.servers])
+    )
+    agents = create_request_builder("zhongkui", list_addresses(UPDATES_PORT, machines))
     found = [
         nuwa(Read(0, "stat", _PATH, 0), ("read", _PATH), is_harmless=True),
         nuwa(Write(1, 1, 0, Put(_PATH, b"mine")), ("write", _PATH)),
@@ -284,8 +288,8 @@ def _list_requests(context: LoadContext) -> list[list[_Request]]:
     ]
     if pangu is None:
         return found
-    masters = kind_of("pangu", at(MASTER_PORT, pangu.master_machines()))
-    chunks = kind_of("pangu", at(CHUNK_SERVER_PORT, machines))
+    masters = create_request_builder("pangu", list_addresses(MASTER_PORT, pangu.master_machines()))
+    chunks = create_request_builder("pangu", list_addresses(CHUNK_SERVER_PORT, machines))
     return [
         *found,
         masters(files.Locate(_PATH), ("read", _PATH), is_harmless=True),

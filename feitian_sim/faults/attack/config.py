@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, written
+from feitian_sim.kernel import Duration, mark_as_text
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, ShapedLoad
 
@@ -45,10 +45,10 @@ class AttackLoad(ShapedLoad):
         "Default: none.",
     )
     deadline: Duration = Field(
-        default=written("2s"), gt=0, description="Deadline of each call, in time units; default 2s. Source: chosen."
+        default=mark_as_text("2s"), gt=0, description="Deadline of each call, in time units; default 2s. Source: chosen."
     )
     settle: Duration = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         description="Time from the revocation of one of the attacker's capabilities to the first attempt, but at "
         "least twice the tolerance between clocks, in time units; default 10s. Source: longer than the "
         "machines need to learn of it.",
@@ -57,4 +57,4 @@ class AttackLoad(ShapedLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return scope.machine_problems(self.machine)
+        return scope.list_machine_problems(self.machine)

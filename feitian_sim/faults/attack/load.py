@@ -17,7 +17,7 @@ from feitian_sim.authority.messages import Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_PORT
 from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.authority.wiring import AuthorityCell
-from feitian_sim.faults.attack.borderline_calls import LONG_NS, AttackerCredentials, BorderlineCalls, rejection_reason
+from feitian_sim.faults.attack.borderline_calls import LONG_NS, AttackerCredentials, BorderlineCalls, describe_call_error
 from feitian_sim.faults.attack.config import AttackLoad, Attempt
 from feitian_sim.faults.attack.facts import AttackAttempt
 from feitian_sim.hardware import Machine
@@ -59,7 +59,7 @@ class Attack:
         self._authorizer = authority.authorizer
         office = authority.issuer
         self._me = f"user:{self.name}"
-        self._key = office.key_of(self._me)
+        self._key = office.derive_key_pair(self._me)
         # An attempt must be denied for its own flaw, and not because the capability has expired meanwhile.
         issue = partial(office.issue, lifetime_ns=LONG_NS)
         self._own = issue(self._me, OWN_RESOURCES, OWN_PERMISSIONS)
@@ -80,8 +80,8 @@ class Attack:
         self._made = 0
         operator = context.datacenter.client_machines[0]
         self._operator = ServiceCaller(
-            context.kuafu.endpoint(
-                self._sim.owner(f"load.{self.name}.operator"), operator, context.ports(1), office.operator()
+            context.kuafu.open_endpoint(
+                self._sim.owner(f"load.{self.name}.operator"), operator, context.ports(1), office.issue_for_operator()
             ),
             nuwa.agent(operator).resolver,
             context.stream(self.name, "operator", "retry"),
@@ -145,14 +145,20 @@ class Attack:
         credentials = self._create_credentials(attempt)
         # Each attempt has a process of its own, so that no server knows its connection or its credential.
         owner: Owner = self._sim.owner(f"load.{self.name}.{number}")
-        endpoint = self._context.kuafu.endpoint(owner, self._machine, self._context.ports(1), credentials)
+        endpoint = self._context.kuafu.open_endpoint(owner, self._machine, self._context.ports(1), credentials)
 
-        def over(rejected: str) -> None:
+        def on_attempt_ended(rejected: str) -> None:
             self._sim.emit(AttackAttempt(self.name, attempt, target, rejected))
             owner.kill()
             ended(not rejected)
 
-        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_on_rejected, over))
+        endpoint.call(
+            address,
+            message_of(),
+            self.config.deadline,
+            lambda _: on_attempt_ended(""),
+            partial(_on_rejected, on_attempt_ended),
+        )
 
     def _create_credentials(self, attempt: Attempt) -> AttackerCredentials:
         me, key = self._me, self._key
@@ -213,4 +219,4 @@ class Attack:
 
 
 def _on_rejected(over: Callable[[str], None], error: CallError) -> None:
-    over(rejection_reason(error))
+    over(describe_call_error(error))

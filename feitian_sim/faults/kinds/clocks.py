@@ -81,7 +81,7 @@ class ClockDrift(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     @model_validator(mode="after")
-    def _drifts(self) -> ClockDrift:
+    def _check_nonzero_drift(self) -> ClockDrift:
         if not self.ppm:
             raise ValueError("ppm: 0 is a clock that goes right: say how much too fast (500) or too slow (-500)")
         return self
@@ -134,7 +134,7 @@ class _Strobing:
         self._jump()
 
     def _jump(self) -> None:
-        self._next = self._sim.timer(self._fault.interval, self._jump)
+        self._next = self._sim.start_timer(self._fault.interval, self._jump)
         self._clock.step_wall(-self._fault.by if self._is_off else self._fault.by)
         self._is_off = not self._is_off
 
@@ -190,7 +190,7 @@ def _name_reading(reading: str, target: str) -> str:
 def _settle(context: FaultContext, reading: str, target: str, jump_ns: int = 0) -> None:
     """Set a clock's rate from the faults that are active on it, and advance it by ``jump_ns``."""
     key, clock = _name_reading(reading, target), _get_clock(context, target)
-    drifts = context.clock_drifts.of(key)
+    drifts = context.clock_drifts.list_values(key)
     rate_ppb = TRUE_RATE_PPB + _PPB_PER_PPM * (drifts[-1] if drifts else 0)
     if key in context.clocks_stood_ns:
         rate_ppb = 0

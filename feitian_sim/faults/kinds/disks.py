@@ -12,7 +12,7 @@ from feitian_sim.faults.fault import FOREVER, Traced, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.severity import DRAWN
 from feitian_sim.faults.timing import Streams
-from feitian_sim.kernel import DurationDistribution, Ratio, Size, written
+from feitian_sim.kernel import DurationDistribution, Ratio, Size, mark_as_text
 from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
@@ -39,7 +39,7 @@ class DiskFail(DiskFault):
     )
     kind: Literal["disk-fail"]
     replace_after: DurationDistribution | None = Field(
-        default=written("7d"),
+        default=mark_as_text("7d"),
         description="Until a new, empty disk is in. null: never. Default 7d (hardware replacement time of the clyso "
         "durability calculator V2).",
     )
@@ -87,7 +87,8 @@ class DiskFull(DiskFault):
     traits = FaultTraits(data_effect=DataEffect.UNMODELLED_DELAY, is_local=True)
     kind: Literal["disk-full"]
     free: Annotated[Size, DRAWN] = Field(
-        default=written("0B"), description="Bytes left. Default 0B. Source: ENOSPC means none; own choice of the worst."
+        default=mark_as_text("0B"),
+        description="Bytes left. Default 0B. Source: ENOSPC means none; own choice of the worst.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 

@@ -115,11 +115,11 @@ class _Flapping:
         self._fall()
 
     def _fall(self) -> None:
-        self._next = self._context.sim.timer(self._down_ns, self._rise)
+        self._next = self._context.sim.start_timer(self._down_ns, self._bring_up)
         self._raise = impair(self._context, self._link, LinkEffect(up=False))
 
-    def _rise(self) -> None:
-        self._next = self._context.sim.timer(self._up_ns, self._fall)
+    def _bring_up(self) -> None:
+        self._next = self._context.sim.start_timer(self._up_ns, self._fall)
         assert self._raise is not None, f"{self._link} is up already"
         self._raise()
         self._raise = None

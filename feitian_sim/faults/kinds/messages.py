@@ -13,10 +13,10 @@ from feitian_sim.faults.fault import FOREVER, LINKS, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, LinkEffect, Undo
 from feitian_sim.faults.kinds.networks import impair
 from feitian_sim.faults.message_injector import Effect, Injection
-from feitian_sim.faults.severity import DRAWN, highest
+from feitian_sim.faults.severity import DRAWN, get_upper_bound
 from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.faults.timing import Streams
-from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel import Duration, DurationDistribution, Ratio, mark_as_text
 from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 
 _TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "when", "start", "jitter")
@@ -45,14 +45,14 @@ class MessageFault(Fault):
         return True
 
     @abstractmethod
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Return the randomly decided effect of ``injection`` on message ``number`` of a machine pair, or None."""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""
         assert context.injector is not None, f"{context.injecting} affects messages in a run in which none is numbered"
-        injection = Injection(context.injecting, target, streams, self.effect_on)
-        return context.injector.inject(injection, context.datacenter.network.links_of(target))
+        injection = Injection(context.injecting, target, streams, self.draw_effect)
+        return context.injector.inject(injection, context.datacenter.network.get_link_pair(target))
 
 
 class NetworkLoss(MessageFault):
@@ -72,8 +72,8 @@ class NetworkLoss(MessageFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     @model_validator(mode="after")
-    def _bursts_fit(self) -> NetworkLoss:
-        if self.burst > 1 and highest(self.loss) * (1 + self.burst) > self.burst:
+    def _check_bursts_fit(self) -> NetworkLoss:
+        if self.burst > 1 and get_upper_bound(self.loss) * (1 + self.burst) > self.burst:
             maximum = self.burst / (1 + self.burst)
             raise ValueError(f"bursts of {self.burst:g} with a message between any two lose at most {maximum:.3g} of all")
         return self
@@ -83,7 +83,7 @@ class NetworkLoss(MessageFault):
         """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.burst > 1
 
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Decide whether to drop the message, either independently or as part of a burst."""
         is_lost = (
             injection.is_affected(pair, number, self.loss)
@@ -122,7 +122,7 @@ class NetworkDelay(MessageFault):
         """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.share < 1 or self.delay_jitter is not None
 
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Delay the message."""
         if not injection.is_affected(pair, number, self.share):
             return None
@@ -144,13 +144,13 @@ class NetworkDuplicate(MessageFault):
     target: Target = Field(description=LINKS)
     share: Ratio = Field(gt=0, description="Share of messages of which a copy is made.")
     after: DurationDistribution = Field(
-        default=written("1ms"),
+        default=mark_as_text("1ms"),
         description="How much later the copy comes; a time or a distribution; default 1ms. Source: chosen: some round "
         "trips of a data centre, so that what the message brought about is there when its copy comes.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Send a copy after the message."""
         if not injection.is_affected(pair, number, self.share):
             return None
@@ -165,13 +165,13 @@ class NetworkReorder(MessageFault):
     target: Target = Field(description=LINKS)
     share: Ratio = Field(gt=0, description="Share of messages that are held back.")
     gap: DurationDistribution = Field(
-        default=written("5ms"),
+        default=mark_as_text("5ms"),
         description="For how long; a time or a distribution; default 5ms. Source: chosen: some tens of round trips of a "
         "data centre, so that several later messages overtake.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Hold the message back."""
         if not injection.is_affected(pair, number, self.share):
             return None
@@ -187,7 +187,7 @@ class NetworkCorrupt(MessageFault):
     share: Ratio = Field(gt=0, description="Share of messages in which a bit flips.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+    def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Flip a bit of the message."""
         return Effect(injection.fault_id, "corrupt") if injection.is_affected(pair, number, self.share) else None
 
@@ -213,7 +213,7 @@ class NetworkMessage(Fault):
     )
 
     @model_validator(mode="after")
-    def _one_trigger(self) -> NetworkMessage:
+    def _check_trigger(self) -> NetworkMessage:
         """The message number is the trigger; the usual triggers are not allowed."""
         given = [name for name in _TRIGGER_FIELDS if getattr(self, name)]
         if given:

@@ -79,7 +79,7 @@ def impair(context: FaultContext, link: str, effect: LinkEffect) -> Undo:
 
 
 def _apply(context: FaultContext, link: str) -> None:
-    effects = context.link_effects.of(link)
+    effects = context.link_effects.list_values(link)
     context.datacenter.network.set_link(
         link,
         up=all(effect.up for effect in effects),

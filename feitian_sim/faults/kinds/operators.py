@@ -13,7 +13,7 @@ from feitian_sim.faults.fault import Target
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.kinds.processes import ProcessFault
 from feitian_sim.faults.timing import Streams
-from feitian_sim.kernel import Duration, DurationDistribution, Stream, written
+from feitian_sim.kernel import Duration, DurationDistribution, Stream, mark_as_text
 from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
@@ -36,13 +36,13 @@ class OperatorRollingRestart(ProcessFault):
     kind: Literal["operator-rolling-restart"]
     target: Target = Field(description="Whose processes: needs role; mode: all.")
     down: Duration = Field(
-        default=written("200ms"),
+        default=mark_as_text("200ms"),
         gt=0,
         description="How long each is down, in time units; default 200ms. Source: own assumption: stop and start of a "
         "process, without its recovery.",
     )
     pause: Duration = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         ge=0,
         description="From the start of one to the stop of the next, in time units; default 1s. Source: own assumption.",
     )
@@ -50,7 +50,7 @@ class OperatorRollingRestart(ProcessFault):
         default=None, ge=1, description="After how many the operator pauses (count); default: never."
     )
     pause_for: Duration = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         ge=0,
         description="How long the operator pauses, in time units; default 10s. Source: own assumption.",
     )
@@ -60,7 +60,7 @@ class OperatorRollingRestart(ProcessFault):
     )
 
     @model_validator(mode="after")
-    def _names_a_process(self) -> Self:
+    def _check_process_named(self) -> Self:
         if self.target.role is None:
             raise ValueError("operator-rolling-restart needs target.role: whose processes are restarted")
         return self

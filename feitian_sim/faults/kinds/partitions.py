@@ -11,7 +11,7 @@ from pydantic import Field, model_validator
 from feitian_sim.faults.cluster_names import Places
 from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
-from feitian_sim.faults.targets import candidates, describe_unknown, members_of
+from feitian_sim.faults.targets import describe_unknown, list_candidates, list_matching_machines
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
@@ -96,7 +96,7 @@ class NetworkPartition(Fault):
             return _group_problems(self.groups, where)
         if self.split == "link" and self.among is not None:
             return []
-        names = where.servers if self.target is None else candidates(self.target, self.unit, where)
+        names = where.servers if self.target is None else list_candidates(self.target, self.unit, where)
         if self.split == "link" and (role := self._leader_role) in where.roles:
             if len(where.roles[role]) == 1:
                 return [f"split: link cuts the leader of {role} from a follower, but it has one server: add servers"]
@@ -162,7 +162,7 @@ class NetworkPartition(Fault):
             )
         where = context.places()
         is_link = self.split == "link"
-        named = [(name,) for name in target.split(_SIDES)] if is_link else _sides_of(target, where)
+        named = [(name,) for name in target.split(_SIDES)] if is_link else _parse_sides(target, where)
         if self.among is not None and not is_link:
             members = where.roles.get(self.among, {})
             named = [tuple(name for name in side if name in members) for side in named]
@@ -198,7 +198,7 @@ class ZonePartition(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Partition the network, and heal it when the fault ends."""
-        sides = [[context.datacenter.machine(name) for name in side] for side in _sides_of(target, context.places())]
+        sides = [[context.datacenter.machine(name) for name in side] for side in _parse_sides(target, context.places())]
         network = context.datacenter.network
         token = network.partition(sides[::-1] if self.direction == "in" else sides, one_way=self.direction != "both")
         return partial(network.heal, token)
@@ -209,7 +209,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
     seen: dict[str, int] = {}
     for number, group in enumerate(groups):
         for name in group:
-            members = members_of(name, where)
+            members = list_matching_machines(name, where)
             if not members:
                 problems.append(describe_unknown("rack or machine", name, where.racks + where.zones + where.machines))
             for machine in members:
@@ -220,7 +220,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
     return problems
 
 
-def _sides_of(target: str, where: Places) -> list[tuple[str, ...]]:
+def _parse_sides(target: str, where: Places) -> list[tuple[str, ...]]:
     """Parse ``target`` into the machines on each side; unlisted machines go on the last side."""
     sides = [_list_members(side.split(","), where) for side in target.split(_SIDES)]
     named = {machine for side in sides for machine in side}
@@ -231,7 +231,7 @@ def _sides_of(target: str, where: Places) -> list[tuple[str, ...]]:
 
 
 def _list_members(names: Sequence[str], where: Places) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(machine for name in names for machine in members_of(name, where)))
+    return tuple(dict.fromkeys(machine for name in names for machine in list_matching_machines(name, where)))
 
 
 def _map_reachable(context: FaultContext, target: str, *, is_ring: bool) -> dict[Station, list[Station]]:

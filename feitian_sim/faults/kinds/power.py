@@ -14,7 +14,7 @@ from feitian_sim.faults.kinds.machines import is_lost, lose
 from feitian_sim.faults.targets import select
 from feitian_sim.faults.timing import Streams, draw_duration_ns
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, written
+from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, mark_as_text
 from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
@@ -42,13 +42,13 @@ class RackPowerLoss(Fault):
         "0%. Source: 0.5 to 1 % after a power outage, Cidon et al., ATC 2013.",
     )
     replace_after: DurationDistribution | None = Field(
-        default=written("7d"),
+        default=mark_as_text("7d"),
         description="From the return of the power until such a machine is replaced by an empty one. null: never. "
         "Default 7d, as for disk-fail.",
     )
 
     @model_validator(mode="after")
-    def _domains_fail_whole(self) -> RackPowerLoss:
+    def _check_domains_correlated(self) -> RackPowerLoss:
         if self.by != "rack" and self.trigger in ("rate", "distribution") and not self.correlated:
             raise ValueError(f"by: {self.by} with {self.trigger} needs correlated: true, or each rack would fail alone")
         return self
@@ -156,7 +156,7 @@ class ClusterBrownout(Fault):
         default=0.0, ge=0, le=1, description="How likely each machine is to lose power (probability); default 0."
     )
     power_loss_duration: Duration = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="How long such a machine has no power, at most as long as the fault lasts, in time units; default "
         "1s. Source: own assumption: transfer to the generators is longer, supplies ride through less.",

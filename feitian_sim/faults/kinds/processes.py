@@ -16,7 +16,7 @@ from feitian_sim.faults.severity import DRAWN
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware import Daemon
 from feitian_sim.hardware.disk.disk import SyncPoint
-from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner, Stream, written
+from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner, Stream, mark_as_text
 from feitian_sim.kernel.fault_traits import Batched, DataEffect, FaultTraits
 
 
@@ -26,7 +26,7 @@ class ProcessFault(Fault):
     unit: ClassVar[Unit] = "role"
 
     @model_validator(mode="after")
-    def _names_a_process(self) -> Self:
+    def _check_process_named(self) -> Self:
         if self._role is None and getattr(getattr(self, "target", None), "party", None) is None:
             kind = getattr(self, "kind", type(self).__name__)
             raise ValueError(f"{kind} needs target.role or target.leader or target.follower: which process it hits")
@@ -154,7 +154,7 @@ class ProcessCrashAt(ProcessFault):
     )
     machine: bool = Field(default=False, description="Whether the whole machine dies with it; default false.")
     restart_after: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="When what died is started again, in time units; default 100ms. Source: chosen: a supervisor's.",
     )
@@ -327,7 +327,7 @@ class ProcessRestartStorm(ProcessFault):
     kind: Literal["process-restart-storm"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     interval: Duration = Field(
-        default=written("500ms"),
+        default=mark_as_text("500ms"),
         gt=0,
         description="From death to death while it runs, in time units; default 500ms. Source: own assumption: recovery "
         "and the first requests.",

@@ -71,13 +71,13 @@ def draw_delays(draw: FaultSampler) -> Sequence[Line]:
     lines = []
     for point in get_args(Point):
         if draw.chance(_SHARE_OF_SEEDS):
-            share = draw.of((0.02, 0.1, 0.5))
+            share = draw.choose((0.02, 0.1, 0.5))
             # The mean delay stays below an eightieth of the timeout, so that the systems keep working meanwhile.
-            up_to_us = max(1, int(draw.between(0.002, 0.05) / share * min(draw.targets.timeout_ms, 150) * 500))
+            up_to_us = max(1, int(draw.draw_log_uniform(0.002, 0.05) / share * min(draw.targets.timeout_ms, 150) * 500))
             lines.append(
                 {
                     "kind": "random-delay",
-                    **draw.much_of_the_phase(),
+                    **draw.draw_long_timing(),
                     "point": point,
                     "share": share,
                     "up_to": f"{up_to_us}us",

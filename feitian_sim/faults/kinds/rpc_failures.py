@@ -16,10 +16,10 @@ from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.timing import Streams
 from feitian_sim.faults.triggers import has_role
-from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel import Duration, DurationDistribution, Ratio, mark_as_text
 from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 from feitian_sim.kuafu.call import CallError, Request
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 
 Effect = Literal["refuse", "drop", "interrupt", "stall"]
 
@@ -43,7 +43,7 @@ class RpcFailure(Fault):
     )
     share: Ratio = Field(default=1.0, gt=0, description="Share of these calls that are hit (ratio); default 100%.")
     delay: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="stall: how late, in time units; default 100ms. Source: chosen. It ends with the fault.",
     )
@@ -69,7 +69,7 @@ class RpcFailure(Fault):
                 stalled[way].append(request)
                 return True
             if (
-                method_name(request.payload_class) != self.message
+                format_method_name(request.payload_class) != self.message
                 or not has_role(request.caller.owner, self.caller, context.daemons)
                 or stream.uniform() >= self.share
             ):

@@ -94,7 +94,7 @@ class FaultSampler:
         self._aiming = self if aiming is None else FaultSampler(aiming, targets, until_ns)
         self._timed_share = timed_share
 
-    def of(self, options: Sequence[Any]) -> Any:
+    def choose(self, options: Sequence[Any]) -> Any:
         """Pick one of ``options`` uniformly at random."""
         return options[self.stream.integer(len(options))]
 
@@ -102,7 +102,7 @@ class FaultSampler:
         """True with this probability."""
         return self.stream.uniform() < probability
 
-    def between(self, low: float, high: float) -> float:
+    def draw_log_uniform(self, low: float, high: float) -> float:
         """Return a log-uniform random number between the positive bounds ``low`` and ``high``."""
         # Square roots have the same bits on every CPU, powers do not. Five halvings are fine enough.
         ratio, factor, draw = high / low, 1.0, self.stream.uniform()
@@ -112,24 +112,32 @@ class FaultSampler:
                 factor, draw = factor * ratio, draw - 1
         return low * factor
 
-    def when(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
+    def draw_timing(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
         """Pick a random ``at`` and ``duration`` for a fault that ends within the fault-injection phase."""
         at_us = int(self.stream.uniform() * self._until_ns * 0.9) // _US
         left_us = self._until_ns // _US - at_us
-        lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
+        lasts_us = min(
+            int(self.draw_log_uniform(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us
+        )
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
 
-    def outage(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
-        """As :meth:`when`, for a fault that peers notice by a timeout: it often lasts about as long as one."""
-        when, draw, pools = self.when(longest_ms, shortest_ms, hasty=hasty), self._aiming, self.targets.aim.timeouts_ns
+    def draw_outage_timing(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
+        """As :meth:`draw_timing`, for a fault that peers notice by a timeout: it often lasts about as long as one."""
+        when, draw, pools = (
+            self.draw_timing(longest_ms, shortest_ms, hasty=hasty),
+            self._aiming,
+            self.targets.aim.timeouts_ns,
+        )
         if not pools or not draw.chance(self._timed_share):
             return when
         until_us = self._until_ns // _US
-        lasts_us = int(min(draw.of(draw.of(pools)) / _US * draw.between(*draw.of(_AROUND)), 0.9 * until_us))
+        lasts_us = int(
+            min(draw.choose(draw.choose(pools)) / _US * draw.draw_log_uniform(*draw.choose(_AROUND)), 0.9 * until_us)
+        )
         # It starts early enough not to be cut short by the end of the phase.
         return {"at": f"{int(draw.stream.uniform() * (until_us - lasts_us))}us", "duration": f"{lasts_us}us"}
 
-    def much_of_the_phase(self) -> Line:
+    def draw_long_timing(self) -> Line:
         """Pick a random ``at`` and ``duration`` for a fault that covers 50 to 90% of the fault-injection phase."""
         until_us = self._until_ns // _US
         lasts_us = int((0.5 + 0.4 * self.stream.uniform()) * until_us)
@@ -140,22 +148,22 @@ class FaultSampler:
         """The end time of the fault-injection phase, as a scenario duration string."""
         return f"{self._until_ns // _US}us"
 
-    def message_number(self) -> int:
+    def draw_message_number(self) -> int:
         """Pick a random message number, up to about as many as two busy servers exchange in the fault phase."""
         timeouts = self._until_ns / 1_000_000 / self.targets.timeout_ms
-        return int(self.between(1, 2 + 5 * timeouts)) - 1
+        return int(self.draw_log_uniform(1, 2 + 5 * timeouts)) - 1
 
     def compute_time_left(self, when: Line) -> str:
         """Return the time from the end of the fault ``when`` to the end of the fault phase; at least 1us."""
         at_us, lasts_us = (int(str(when[key]).removesuffix("us")) for key in ("at", "duration"))
         return f"{max(1, self._until_ns // _US - at_us - lasts_us)}us"
 
-    def again(self) -> Line:
+    def draw_periodic_timing(self) -> Line:
         """Pick random timing for a periodic fault whose interval is on the order of the election timeout."""
         # The first injection comes after one interval, and must be over before the phase is.
         longest_ms = min(8 * self.targets.timeout_ms, self._until_ns / 1_000_000 / 2.5)
-        every_us = int(self.between(min(self.targets.timeout_ms, 0.9 * longest_ms), longest_ms) * 1000)
-        lasts_us = int(every_us * self.of((0.5, 0.9, 1.2)))
+        every_us = int(self.draw_log_uniform(min(self.targets.timeout_ms, 0.9 * longest_ms), longest_ms) * 1000)
+        lasts_us = int(every_us * self.choose((0.5, 0.9, 1.2)))
         last_us = self._until_ns // _US - lasts_us
         start_us = int(self.stream.uniform() * 0.5 * (last_us - every_us))
         return {
@@ -165,54 +173,54 @@ class FaultSampler:
             "duration": f"{lasts_us}us",
         }
 
-    def every(self, every_ms: float) -> Line:
+    def draw_repeat_timing(self, every_ms: float) -> Line:
         """Pick a random start for an instantaneous fault that repeats every ``every_ms`` during the fault phase."""
         every_us, until_us = int(every_ms * 1000), self._until_ns // _US
         start_us = int(self.stream.uniform() * 0.5 * until_us)
         return {"every": f"{every_us}us", "start": f"{start_us}us", "until": f"{until_us}us"}
 
-    def machine(self) -> str:
+    def draw_machine(self) -> str:
         """Pick a random server, usually a member of a leader-election group."""
         groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
-        return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
+        return str(self.choose(groups if groups and self.chance(0.7) else self.targets.servers))
 
     def aim_at_focus(self, probability: float = _AIMED_MACHINES) -> Line | None:
         """With this probability, pick a target that names one process of the focus, or its machine; otherwise None."""
         draw, systems = self._aiming, self.targets.aim.targets
         if not systems or not draw.chance(probability):
             return None
-        target: Line = dict(draw.of(draw.of(draw.of(systems))))
+        target: Line = dict(draw.choose(draw.choose(draw.choose(systems))))
         if list(target) == ["role"]:
-            target["machine"] = draw.of(self.targets.roles[target["role"]])
+            target["machine"] = draw.choose(self.targets.roles[target["role"]])
         return target
 
-    def host(self) -> Line:
+    def draw_host_target(self) -> Line:
         """Pick a random target for a fault of one machine or its link."""
-        machine = self.machine()
+        machine = self.draw_machine()
         return self.aim_at_focus() or {"machine": machine}
 
     def process(self) -> Line:
         """Pick a random target for a process fault: half of the time, a process of the focus."""
-        anywhere = self._any_process()
+        anywhere = self._draw_any_process()
         return self.aim_at_focus(_AIMED_PROCESSES) or anywhere
 
-    def _any_process(self) -> Line:
+    def _draw_any_process(self) -> Line:
         """Usually a leader-election group member, often the leader."""
         groups, crowds = self.targets.groups, self.targets.crowds
         if crowds and self.chance(0.5):
-            role = self.of(crowds)
-            return {"role": role, "machine": self.of(self.targets.roles[role])}
+            role = self.choose(crowds)
+            return {"role": role, "machine": self.choose(self.targets.roles[role])}
         if groups and self.chance(0.3):
-            return {"leader": self.of(groups)}
-        role = self.of(groups if groups and self.chance(0.7) else self.targets.restartable)
-        return {"role": role, "machine": self.of(self.targets.roles[role])}
+            return {"leader": self.choose(groups)}
+        role = self.choose(groups if groups and self.chance(0.7) else self.targets.restartable)
+        return {"role": role, "machine": self.choose(self.targets.roles[role])}
 
-    def nics(self) -> Line:
+    def draw_nic_target(self) -> Line:
         """Pick a random target for a NIC fault: one machine, or all members of a leader-election group."""
         if self.targets.groups and self.chance(0.4):
-            return {"role": self.of(self.targets.groups), "mode": "all"}
-        return self.host()
+            return {"role": self.choose(self.targets.groups), "mode": "all"}
+        return self.draw_host_target()
 
-    def disk(self) -> Line:
+    def draw_disk_target(self) -> Line:
         """Pick a target for a disk fault: one disk of a random machine."""
-        return {"machine": self.machine(), "mode": "one"}
+        return {"machine": self.draw_machine(), "mode": "one"}

@@ -12,10 +12,10 @@ _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 def draw_long_outage(draw: FaultSampler) -> list[Line]:
     """Stop a chunk server for most of the fault phase, so that it returns with already re-replicated chunks."""
-    machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
+    machine, when = draw.choose(draw.targets.roles[CHUNK_SERVERS]), draw.draw_long_timing()
     process = {"role": CHUNK_SERVERS, "machine": machine}
     kill = _kill(when["at"], when["duration"], process)
-    return [draw.of((kill, {"kind": "process-pause", **when, "target": process}))]
+    return [draw.choose((kill, {"kind": "process-pause", **when, "target": process}))]
 
 
 def kill_unwatched(draw: FaultSampler) -> list[Line]:
@@ -23,12 +23,20 @@ def kill_unwatched(draw: FaultSampler) -> list[Line]:
 
     Commands to start and to stop workers are retried until a Tubo is back, and then arrive in any order.
     """
-    tubos, share = draw.targets.roles[TUBOS], draw.of((0.3, 0.6, 1.0))
-    machines = [tubo for tubo in tubos if draw.chance(share)] or [draw.of(tubos)]
-    machine, when = draw.of(machines), draw.when(5 * draw.targets.timeout_ms, 3 * draw.targets.timeout_ms, hasty=False)
+    tubos, share = draw.targets.roles[TUBOS], draw.choose((0.3, 0.6, 1.0))
+    machines = [tubo for tubo in tubos if draw.chance(share)] or [draw.choose(tubos)]
+    machine, when = (
+        draw.choose(machines),
+        draw.draw_timing(5 * draw.targets.timeout_ms, 3 * draw.targets.timeout_ms, hasty=False),
+    )
     at_us, lasts_us = (int(when[key].removesuffix("us")) for key in ("at", "duration"))
     is_cut_off = draw.chance(0.3)
-    dying = {"role": draw.of(_WATCHED), "machine": [machine] if is_cut_off else machines, "mode": "percent", "value": 50}
+    dying = {
+        "role": draw.choose(_WATCHED),
+        "machine": [machine] if is_cut_off else machines,
+        "mode": "percent",
+        "value": 50,
+    }
     death = _kill(f"{at_us + lasts_us // 20}us", f"{lasts_us // 4}us", dying)
     if is_cut_off:
         return [{"kind": "link-loss", **when, "target": {"machine": machine}}, death]

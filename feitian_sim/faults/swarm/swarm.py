@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
 
-from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.faults.cluster_names import parse_rack
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.faults.swarm.leader_conflicts import (
     crash_when_requested,
@@ -26,30 +26,30 @@ from feitian_sim.faults.swarm.leader_conflicts import (
 )
 from feitian_sim.faults.swarm.rare_races import CHUNK_SERVERS, TUBOS, draw_long_outage, kill_unwatched
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.random_streams import stream_key
+from feitian_sim.kernel.random_streams import derive_stream_key
 
 _MS = 1_000_000
 _US = 1_000
 
 
 def _draw_kill(draw: FaultSampler) -> Line:
-    when = draw.outage(1500)
+    when = draw.draw_outage_timing(1500)
     return {"kind": "process-kill", "at": when["at"], "restart_after": when["duration"], "target": draw.process()}
 
 
 def _draw_pause(draw: FaultSampler) -> Line:
-    return {"kind": "process-pause", **draw.outage(1000, 20), "target": draw.process()}
+    return {"kind": "process-pause", **draw.draw_outage_timing(1000, 20), "target": draw.process()}
 
 
 def _draw_crash_at(draw: FaultSampler) -> Line:
-    when = draw.outage(400, 1)
+    when = draw.draw_outage_timing(400, 1)
     return {
         "kind": "process-crash-at",
         "at": when["at"],
         # The fault waits for a sync only as long as the process can be back before the phase ends.
         "duration": draw.compute_time_left(when),
         "restart_after": when["duration"],
-        "point": draw.of(("before-sync", "after-sync")),
+        "point": draw.choose(("before-sync", "after-sync")),
         "machine": draw.chance(0.7),
         "count": 1 + draw.stream.integer(4),
         "target": draw.process(),
@@ -57,249 +57,327 @@ def _draw_crash_at(draw: FaultSampler) -> Line:
 
 
 def _draw_crash(draw: FaultSampler) -> Line:
-    return {"kind": "machine-crash", **draw.outage(1500), "target": draw.host()}
+    return {"kind": "machine-crash", **draw.draw_outage_timing(1500), "target": draw.draw_host_target()}
 
 
 def _draw_slow_machine(draw: FaultSampler) -> Line:
-    factor = round(draw.between(2, 40), 1)
-    return {"kind": "machine-slow", **draw.when(2000), "factor": factor, "target": draw.host()}
+    factor = round(draw.draw_log_uniform(2, 40), 1)
+    return {"kind": "machine-slow", **draw.draw_timing(2000), "factor": factor, "target": draw.draw_host_target()}
 
 
 def _draw_slow_disk(draw: FaultSampler) -> Line:
-    return {"kind": "disk-slow", **draw.when(2000), "factor": round(draw.between(2, 60), 1), "target": draw.disk()}
+    return {
+        "kind": "disk-slow",
+        **draw.draw_timing(2000),
+        "factor": round(draw.draw_log_uniform(2, 60), 1),
+        "target": draw.draw_disk_target(),
+    }
 
 
 def _draw_torn_write(draw: FaultSampler) -> Line:
-    return {"kind": "disk-torn", **draw.when(2000, 100), "target": draw.disk()}
+    return {"kind": "disk-torn", **draw.draw_timing(2000, 100), "target": draw.draw_disk_target()}
 
 
 def _draw_io_failure(draw: FaultSampler) -> Line:
-    kind = draw.of(("disk-fsync-fail", "disk-io-error", "disk-hang", "disk-readonly"))
-    when = draw.outage(800, 10)
+    kind = draw.choose(("disk-fsync-fail", "disk-io-error", "disk-hang", "disk-readonly"))
+    when = draw.draw_outage_timing(800, 10)
     if kind == "disk-fsync-fail":
-        return {"kind": kind, "at": when["at"], "target": draw.disk()}
+        return {"kind": kind, "at": when["at"], "target": draw.draw_disk_target()}
     if kind == "disk-io-error":
-        return {"kind": kind, **when, "share": round(draw.between(0.02, 0.5), 3), "target": draw.disk()}
-    return {"kind": kind, **when, "target": draw.disk()}
+        return {
+            "kind": kind,
+            **when,
+            "share": round(draw.draw_log_uniform(0.02, 0.5), 3),
+            "target": draw.draw_disk_target(),
+        }
+    return {"kind": kind, **when, "target": draw.draw_disk_target()}
 
 
 def _draw_partition(draw: FaultSampler) -> Line:
-    line: Line = {"kind": "network-partition", **draw.outage(2000, 150, hasty=False)}
-    line["direction"] = draw.of(("both", "both", "in", "out"))
+    line: Line = {"kind": "network-partition", **draw.draw_outage_timing(2000, 150, hasty=False)}
+    line["direction"] = draw.choose(("both", "both", "in", "out"))
     groups, timing = draw.targets.groups, dict(line)
     if groups and draw.chance(0.6):
         # Only between the members of one group: their clients reach them all.
-        role = draw.of(groups)
+        role = draw.choose(groups)
         line["among"] = role
         if draw.chance(0.6):
             # The present leader, alone or with a minority.
-            line |= {"split": draw.of(("one", "majority")), "target": {"leader": role}}
+            line |= {"split": draw.choose(("one", "majority")), "target": {"leader": role}}
         else:
-            line |= {"split": draw.of(("one", "majority")), "target": {"role": role}}
+            line |= {"split": draw.choose(("one", "majority")), "target": {"role": role}}
     elif draw.chance(0.5):
-        line["split"] = draw.of(("one", "majority"))
+        line["split"] = draw.choose(("one", "majority"))
     else:
-        line["groups"] = [[draw.machine()]]
+        line["groups"] = [[draw.draw_machine()]]
     return timing | {"split": "one", "target": target} if (target := draw.aim_at_focus()) else line
 
 
 def _draw_message_loss(draw: FaultSampler) -> Line:
-    loss = round(draw.between(0.01, 0.6), 3)
-    return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.nics()}
+    loss = round(draw.draw_log_uniform(0.01, 0.6), 3)
+    return {
+        "kind": "network-loss",
+        **draw.draw_timing(2000, 50),
+        "loss": loss,
+        "named": True,
+        "target": draw.draw_nic_target(),
+    }
 
 
 def _draw_delay(draw: FaultSampler) -> Line:
-    delay = f"{int(draw.between(0.2, 300) * 1000)}us"
+    delay = f"{int(draw.draw_log_uniform(0.2, 300) * 1000)}us"
     return {
         "kind": "network-delay",
-        **draw.when(2000, 50),
+        **draw.draw_timing(2000, 50),
         "delay": delay,
         "named": True,
-        "target": draw.host(),
+        "target": draw.draw_host_target(),
     }
 
 
 def _draw_jitter(draw: FaultSampler) -> Line:
-    maximum = f"{int(draw.between(1, 200) * 1000)}us"
+    maximum = f"{int(draw.draw_log_uniform(1, 200) * 1000)}us"
     line: Line = {
         "kind": "network-delay",
-        **draw.when(2000, 100),
+        **draw.draw_timing(2000, 100),
         "delay": "10us",
         "delay_jitter": maximum,
-        "target": draw.nics(),
+        "target": draw.draw_nic_target(),
     }
     if draw.chance(0.5):
-        line["share"] = round(draw.between(0.05, 1.0), 3)
+        line["share"] = round(draw.draw_log_uniform(0.05, 1.0), 3)
     return line
 
 
 def _draw_duplication(draw: FaultSampler) -> Line:
-    after = f"{int(draw.between(0.1, 300) * 1000)}us"
-    share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.nics()}
+    after = f"{int(draw.draw_log_uniform(0.1, 300) * 1000)}us"
+    share = round(draw.draw_log_uniform(0.02, 0.5), 3)
+    return {
+        "kind": "network-duplicate",
+        **draw.draw_timing(2000, 100),
+        "share": share,
+        "after": after,
+        "target": draw.draw_nic_target(),
+    }
 
 
 def _draw_reordering(draw: FaultSampler) -> Line:
-    gap = f"{int(draw.between(0.5, 200) * 1000)}us"
-    share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.nics()}
+    gap = f"{int(draw.draw_log_uniform(0.5, 200) * 1000)}us"
+    share = round(draw.draw_log_uniform(0.02, 0.5), 3)
+    return {
+        "kind": "network-reorder",
+        **draw.draw_timing(2000, 100),
+        "share": share,
+        "gap": gap,
+        "target": draw.draw_nic_target(),
+    }
 
 
 def _draw_corruption(draw: FaultSampler) -> Line:
-    share = round(draw.between(0.01, 0.3), 3)
-    return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.nics()}
+    share = round(draw.draw_log_uniform(0.01, 0.3), 3)
+    return {"kind": "network-corrupt", **draw.draw_timing(2000, 50), "share": share, "target": draw.draw_nic_target()}
 
 
 def _draw_clog(draw: FaultSampler) -> Line:
     if draw.targets.groups and draw.chance(0.3):
-        target = {"role": draw.of(draw.targets.groups), "mode": "all"}
-        return {"kind": "network-swizzle", **draw.when(1000, 50), "target": target}
-    return {"kind": "network-clog", **draw.outage(800, 20), "target": draw.nics()}
+        target = {"role": draw.choose(draw.targets.groups), "mode": "all"}
+        return {"kind": "network-swizzle", **draw.draw_timing(1000, 50), "target": target}
+    return {"kind": "network-clog", **draw.draw_outage_timing(800, 20), "target": draw.draw_nic_target()}
 
 
 def _draw_flap(draw: FaultSampler) -> Line:
-    period = f"{int(draw.between(5, 300) * 1000)}us"
-    return {"kind": "network-flap", **draw.when(1500, 100), "period": period, "target": draw.host()}
+    period = f"{int(draw.draw_log_uniform(5, 300) * 1000)}us"
+    return {"kind": "network-flap", **draw.draw_timing(1500, 100), "period": period, "target": draw.draw_host_target()}
 
 
 def _draw_reset(draw: FaultSampler) -> Line:
-    kind = draw.of(("network-reset", "network-half-open"))
-    return {"kind": kind, "at": draw.when(10)["at"], "target": {"machine": draw.machine()}}
+    kind = draw.choose(("network-reset", "network-half-open"))
+    return {"kind": kind, "at": draw.draw_timing(10)["at"], "target": {"machine": draw.draw_machine()}}
 
 
 def _draw_link_loss(draw: FaultSampler) -> Line:
-    return {"kind": "link-loss", **draw.outage(1000), "target": draw.host()}
+    return {"kind": "link-loss", **draw.draw_outage_timing(1000), "target": draw.draw_host_target()}
 
 
 def _draw_clock_fault(draw: FaultSampler) -> Line:
     clients, groups, target = draw.targets.clients, draw.targets.groups, {}
     if groups and draw.chance(0.5):
         # Mostly the leader holds leases.
-        target["leader"] = draw.of(groups)
+        target["leader"] = draw.choose(groups)
     else:
-        target["machine"] = draw.of(clients) if clients and draw.chance(0.3) else draw.machine()
-    when = draw.when(2000, 50, hasty=False)
+        target["machine"] = draw.choose(clients) if clients and draw.chance(0.3) else draw.draw_machine()
+    when = draw.draw_timing(2000, 50, hasty=False)
     if draw.targets.drift_ppm and draw.chance(0.5):
         # The reading that measures durations may drift only within the bound that leases allow for.
-        ppm = max(1, int(draw.between(0.05, 1.0) * draw.targets.drift_ppm))
+        ppm = max(1, int(draw.draw_log_uniform(0.05, 1.0) * draw.targets.drift_ppm))
         return {"kind": "clock-drift", **when, "ppm": ppm if draw.chance(0.5) else -ppm, "target": target}
-    by, kind = f"{int(draw.between(1, 5000) * 1000)}us", draw.of(("skew", "step", "strobe", "freeze"))
+    by, kind = f"{int(draw.draw_log_uniform(1, 5000) * 1000)}us", draw.choose(("skew", "step", "strobe", "freeze"))
     if kind == "skew" or (kind == "step" and draw.targets.needs_wall_clocks):
-        return {"kind": "clock-skew", **when, "offset": by, "direction": draw.of(("ahead", "behind")), "target": target}
+        return {
+            "kind": "clock-skew",
+            **when,
+            "offset": by,
+            "direction": draw.choose(("ahead", "behind")),
+            "target": target,
+        }
     if kind == "step":
-        direction = draw.of(("forwards", "backwards"))
+        direction = draw.choose(("forwards", "backwards"))
         return {"kind": "clock-step", "at": when["at"], "by": by, "direction": direction, "target": target}
     if kind == "strobe":
-        interval = f"{int(draw.between(1, 200) * 1000)}us"
+        interval = f"{int(draw.draw_log_uniform(1, 200) * 1000)}us"
         return {"kind": "clock-strobe", **when, "by": by, "interval": interval, "target": target}
-    then = "jumps" if draw.targets.needs_wall_clocks else draw.of(("jumps", "resumes"))
+    then = "jumps" if draw.targets.needs_wall_clocks else draw.choose(("jumps", "resumes"))
     return {"kind": "clock-freeze", **when, "which": "wall", "then": then, "target": target}
 
 
 def _draw_slow_process(draw: FaultSampler) -> Line:
-    factor = round(draw.between(2, 40), 1)
-    return {"kind": "process-slow", **draw.when(2000), "factor": factor, "target": draw.process()}
+    factor = round(draw.draw_log_uniform(2, 40), 1)
+    return {"kind": "process-slow", **draw.draw_timing(2000), "factor": factor, "target": draw.process()}
 
 
 def _draw_restart_storm(draw: FaultSampler) -> Line:
-    interval = f"{int(draw.between(20, 600) * 1000)}us"
-    return {"kind": "process-restart-storm", **draw.when(1500, 100), "interval": interval, "target": draw.process()}
+    interval = f"{int(draw.draw_log_uniform(20, 600) * 1000)}us"
+    return {
+        "kind": "process-restart-storm",
+        **draw.draw_timing(1500, 100),
+        "interval": interval,
+        "target": draw.process(),
+    }
 
 
 def _draw_pdu_failure(draw: FaultSampler) -> Line:
-    rack = rack_of(draw.machine())
-    share = draw.of((0.3, 0.5, 0.7))
-    return {"kind": "rack-pdu", **draw.when(1500), "share": share, "target": {"rack": rack}}
+    rack = parse_rack(draw.draw_machine())
+    share = draw.choose((0.3, 0.5, 0.7))
+    return {"kind": "rack-pdu", **draw.draw_timing(1500), "share": share, "target": {"rack": rack}}
 
 
 def _draw_brownout(draw: FaultSampler) -> Line:
-    line: Line = {"kind": "cluster-brownout", **draw.when(1500, 50), "factor": round(draw.between(1.2, 8), 1)}
-    power_loss_duration = f"{int(draw.between(10, 800) * 1000)}us"
-    return {**line, "power_loss_probability": draw.of((0.0, 0.1, 0.3, 0.6)), "power_loss_duration": power_loss_duration}
+    line: Line = {
+        "kind": "cluster-brownout",
+        **draw.draw_timing(1500, 50),
+        "factor": round(draw.draw_log_uniform(1.2, 8), 1),
+    }
+    power_loss_duration = f"{int(draw.draw_log_uniform(10, 800) * 1000)}us"
+    return {
+        **line,
+        "power_loss_probability": draw.choose((0.0, 0.1, 0.3, 0.6)),
+        "power_loss_duration": power_loss_duration,
+    }
 
 
 def _draw_rolling_restart(draw: FaultSampler) -> Line:
-    role = draw.of(draw.targets.groups if draw.targets.groups and draw.chance(0.7) else draw.targets.restartable)
-    down, pause = (f"{int(draw.between(5, longest) * 1000)}us" for longest in (400, 300))
-    line: Line = {"kind": "operator-rolling-restart", **draw.when(3000, 300, hasty=False), "down": down, "pause": pause}
+    role = draw.choose(draw.targets.groups if draw.targets.groups and draw.chance(0.7) else draw.targets.restartable)
+    down, pause = (f"{int(draw.draw_log_uniform(5, longest) * 1000)}us" for longest in (400, 300))
+    line: Line = {
+        "kind": "operator-rolling-restart",
+        **draw.draw_timing(3000, 300, hasty=False),
+        "down": down,
+        "pause": pause,
+    }
     if draw.chance(0.4):
-        pause_for = f"{int(draw.between(50, 800) * 1000)}us"
+        pause_for = f"{int(draw.draw_log_uniform(50, 800) * 1000)}us"
         line |= {"pause_after": 1 + draw.stream.integer(2), "pause_for": pause_for, "rollback": draw.chance(0.6)}
     return {**line, "target": {"role": role, "mode": "all"}}
 
 
 def _draw_latent_damage(draw: FaultSampler) -> Line:
-    kind = draw.of(("disk-bitrot", "disk-sector-error"))
+    kind = draw.choose(("disk-bitrot", "disk-sector-error"))
     target = _choose_chunk_disk(draw)
-    return {"kind": kind, "at": draw.when(10)["at"], "target": target}
+    return {"kind": kind, "at": draw.draw_timing(10)["at"], "target": target}
 
 
 def _choose_chunk_disk(draw: FaultSampler) -> Line:
-    return {"machine": draw.of(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
+    return {"machine": draw.choose(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
 
 
 def _draw_bad_write(draw: FaultSampler) -> Line:
     line: Line = {"kind": "disk-misdirect"} if draw.chance(0.6) else {"kind": "disk-lost-write", "of": "chunk"}
-    return {**line, "at": draw.when(10)["at"], "target": _choose_chunk_disk(draw)}
+    return {**line, "at": draw.draw_timing(10)["at"], "target": _choose_chunk_disk(draw)}
 
 
 def _draw_stale_read(draw: FaultSampler) -> Line:
-    return {"kind": "disk-stale-read", **draw.when(2000, 100), "target": _choose_chunk_disk(draw)}
+    return {"kind": "disk-stale-read", **draw.draw_timing(2000, 100), "target": _choose_chunk_disk(draw)}
 
 
 def _draw_full_disk(draw: FaultSampler) -> Line:
-    target = _choose_chunk_disk(draw) if CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
-    return {"kind": "disk-full", **draw.when(2000, 50), "free": draw.of(("0B", "0B", "64KiB", "2MiB")), "target": target}
+    target = (
+        _choose_chunk_disk(draw) if CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.draw_disk_target()
+    )
+    return {
+        "kind": "disk-full",
+        **draw.draw_timing(2000, 50),
+        "free": draw.choose(("0B", "0B", "64KiB", "2MiB")),
+        "target": target,
+    }
 
 
 def _draw_low_bandwidth(draw: FaultSampler) -> Line:
-    factor = round(draw.between(0.0001, 0.3), 5)
-    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.nics()}
+    factor = round(draw.draw_log_uniform(0.0001, 0.3), 5)
+    return {"kind": "network-bandwidth", **draw.draw_timing(2000, 50), "factor": factor, "target": draw.draw_nic_target()}
 
 
 def _draw_message_fault(draw: FaultSampler) -> Line:
-    machine = draw.machine()
+    machine = draw.draw_machine()
     # Mostly between two members of a group, which exchange the most messages.
     fellows = [
         name for role in draw.targets.groups if machine in draw.targets.roles[role] for name in draw.targets.roles[role]
     ]
     others = fellows if len(set(fellows)) > 1 and draw.chance(0.6) else (*draw.targets.servers, *draw.targets.clients)
-    other = draw.of([name for name in others if name != machine])
+    other = draw.choose([name for name in others if name != machine])
     source, target = (machine, other) if draw.chance(0.5) else (other, machine)
-    line: Line = {"kind": "network-message", "source": source, "target": target, "number": draw.message_number()}
-    line |= {"effect": draw.of(("lose", "delay", "duplicate", "corrupt")), "until": draw.until}
+    line: Line = {"kind": "network-message", "source": source, "target": target, "number": draw.draw_message_number()}
+    line |= {"effect": draw.choose(("lose", "delay", "duplicate", "corrupt")), "until": draw.until}
     if line["effect"] in ("delay", "duplicate"):
-        line["delay"] = f"{int(draw.between(1, 300) * 1000)}us"
+        line["delay"] = f"{int(draw.draw_log_uniform(1, 300) * 1000)}us"
     return line
 
 
 def _draw_switch_loss(draw: FaultSampler) -> Line:
-    return {"kind": "switch-loss", **draw.outage(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
+    return {
+        "kind": "switch-loss",
+        **draw.draw_outage_timing(1500, 20),
+        "target": {"switch": draw.choose(draw.targets.switches)},
+    }
 
 
 def _draw_rack_power_loss(draw: FaultSampler) -> Line:
-    return {"kind": "rack-power-loss", **draw.outage(1500), "target": {"rack": rack_of(draw.machine())}}
+    return {
+        "kind": "rack-power-loss",
+        **draw.draw_outage_timing(1500),
+        "target": {"rack": parse_rack(draw.draw_machine())},
+    }
 
 
 def _create_zone_family(kind: str) -> Callable[[FaultSampler], Line]:
     # Up to 8 s, so that some outages outlast the timeouts after which data is repaired and VMs are replaced.
-    return lambda draw: {"kind": kind, **draw.when(8000, 200), "target": {"zone": draw.of(tuple(draw.targets.zones))}}
+    return lambda draw: {
+        "kind": kind,
+        **draw.draw_timing(8000, 200),
+        "target": {"zone": draw.choose(tuple(draw.targets.zones))},
+    }
 
 
 def _draw_launch_failure(draw: FaultSampler) -> Line:
-    target: Line = {"role": TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
-    return {"kind": "process-launch-fail", **draw.when(2000, 100), "target": target}
+    target: Line = {"role": TUBOS, "mode": "percent", "value": draw.choose((1, 25, 50, 100))}
+    return {"kind": "process-launch-fail", **draw.draw_timing(2000, 100), "target": target}
 
 
 def _draw_memory_leak(draw: FaultSampler) -> Line:
-    when = draw.when(2000, 50)
+    when = draw.draw_timing(2000, 50)
     # So fast that the memory is full up to four times while it lasts, or only half.
-    bytes_per_s = draw.targets.memory_bytes * draw.between(0.5, 4) * 1e6 / int(when["duration"].removesuffix("us"))
+    bytes_per_s = (
+        draw.targets.memory_bytes * draw.draw_log_uniform(0.5, 4) * 1e6 / int(when["duration"].removesuffix("us"))
+    )
     return {"kind": "memory-leak", **when, "leak_rate": f"{int(bytes_per_s / 1e6) + 1}MB/s", "target": draw.process()}
 
 
 def _draw_runaway(draw: FaultSampler) -> Line:
-    return {"kind": "process-runaway", **draw.when(2000, 50), "cores": draw.of((1, 4, 256)), "target": draw.process()}
+    return {
+        "kind": "process-runaway",
+        **draw.draw_timing(2000, 50),
+        "cores": draw.choose((1, 4, 256)),
+        "target": draw.process(),
+    }
 
 
 #: Each family with the function that draws one injection. The names are also those of random streams.
@@ -473,25 +551,25 @@ def _draw_injection(family: str, draw: FaultSampler) -> list[Line]:
     return drawn if isinstance(drawn, list) else [drawn]
 
 
-def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
+def list_fault_kinds(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
     """Return the fault kinds that :func:`draw_faults` can generate, found by sampling each fault family."""
     families = {*PROFILES[profile].on, *(PROFILES["crash-heavy"].on if profile == "swarm" else ())}
     return {
         line["kind"]
         for family in FAMILIES
         if family in families and _can_inject(family, targets)
-        for key in [stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
+        for key in [derive_stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
         for draw in [FaultSampler(Stream(key), _select_targets(family, targets), until_ns)] * _SAMPLES
         for line in _draw_injection(family, draw)
     }
 
 
-def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_lost: int) -> set[str]:
+def list_budget_fault_kinds(targets: FaultTargets, down_of: Callable[[int], int], disks_lost: int) -> set[str]:
     """Return the fault kinds that :func:`draw_losses` and :func:`draw_core` can generate."""
     kinds: set[str] = set()
     if disks_lost and targets.has_disks:
         kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
-    if any(_max_down(len(targets.roles[role]), down_of) for role in targets.groups):
+    if any(_compute_max_down(len(targets.roles[role]), down_of) for role in targets.groups):
         kinds |= {"machine-crash", "network-partition", "network-flap"}
     if _list_dispensable_zones(targets, down_of):
         kinds |= set(_ON_ZONES)
@@ -551,8 +629,11 @@ def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost
     draw = FaultSampler(stream, targets, until_ns)
     members = {member for role in targets.groups for member in targets.roles[role]}
     lines: list[Line] = []
-    for machine in dict.fromkeys(draw.machine() for _ in range(disks_lost) if draw.chance(0.9)):
-        kind, when = draw.of(("machine-loss", *(_DISK_LOSSES if machine in members else ("disk-fail",)))), draw.when(1500)
+    for machine in dict.fromkeys(draw.draw_machine() for _ in range(disks_lost) if draw.chance(0.9)):
+        kind, when = (
+            draw.choose(("machine-loss", *(_DISK_LOSSES if machine in members else ("disk-fail",)))),
+            draw.draw_timing(1500),
+        )
         line: Line = {"kind": kind, "at": when["at"], "target": {"machine": machine, "mode": "all"}}
         if kind == "machine-loss" or (kind == "disk-fail" and draw.chance(0.5)):
             line["replace_after"] = when["duration"]
@@ -563,7 +644,7 @@ def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost
     return lines
 
 
-def _max_down(members: int, down_of: Callable[[int], int]) -> int:
+def _compute_max_down(members: int, down_of: Callable[[int], int]) -> int:
     return min(down_of(members), (members - 1) // 2)
 
 
@@ -574,8 +655,10 @@ def _list_dispensable_zones(targets: FaultTargets, down_of: Callable[[int], int]
         zone
         for zone, inside in targets.zones.items()
         if targets.survives_a_zone
-        and all(sum(member in inside for member in members) <= _max_down(len(members), down_of) for members in groups)
-        and len({rack_of(server) for server in targets.servers if server not in inside}) >= targets.racks_needed
+        and all(
+            sum(member in inside for member in members) <= _compute_max_down(len(members), down_of) for members in groups
+        )
+        and len({parse_rack(server) for server in targets.servers if server not in inside}) >= targets.racks_needed
     ]
 
 
@@ -612,7 +695,7 @@ def draw_core(
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]
-        maximum = _max_down(len(members), down_of) - sum(member in outside for member in members)
+        maximum = _compute_max_down(len(members), down_of) - sum(member in outside for member in members)
         count = stream.integer(max(0, maximum) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
             left = {

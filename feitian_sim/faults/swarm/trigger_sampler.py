@@ -182,20 +182,20 @@ def draw_leadership_stalls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     lines: list[Line] = []
     for _ in range(1 + stream.integer(3)):
         window = _choose_by_weight(draw, windows, [4 if kind.in_focus or kind.is_hosted else 1 for kind in windows])
-        lasts_us = max(1, int(_draw_noticed_outage_us(draw, _LONGEST * phase_us) * draw.of((1, 1, 1, 0.5))))
+        lasts_us = max(1, int(_draw_noticed_outage_us(draw, _LONGEST * phase_us) * draw.choose((1, 1, 1, 0.5))))
         until_us = phase_us - lasts_us
         # What is rare is awaited from the start; what is frequent, from any time.
         is_rare = window.count < 10 or window.follows_faults
         start_us = 0 if is_rare else int(0.8 * stream.uniform() * until_us)
         if window.follows_faults and kinds.targets.groups and draw.chance(0.7):
             # Elections and explicit renewals need a failure.
-            role = window.role if window.role in kinds.targets.groups else draw.of(kinds.targets.groups)
+            role = window.role if window.role in kinds.targets.groups else draw.choose(kinds.targets.groups)
             start_us = int(0.3 * stream.uniform() * until_us)
             down = f"{int(_draw_noticed_outage_us(draw, _LONGEST * phase_us)) + 1}us"
             lines.append({"kind": "process-pause", "at": f"{start_us}us", "duration": down, "target": {"leader": role}})
         lines.append(
             {
-                "kind": draw.of((*WINDOW_KINDS, "process-pause")),
+                "kind": draw.choose((*WINDOW_KINDS, "process-pause")),
                 "target": {"party": _WINDOWS[window.key, window.name]},
                 "when": {**window.when, "nth": 1 + stream.integer(min(window.count, 4))},
                 "start": f"{start_us}us",
@@ -215,9 +215,9 @@ def draw_reconnections(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     reads = [kind for kind in kinds.calls if kind.name == "nuwa.Read" and kind.caller in groups]
     if not reads or not draw.chance(_RECONNECTING):
         return []
-    read, phase_us = draw.of(reads), kinds.until_ns // 1000
-    at, down = (f"{int(draw.between(0.01, 0.2) * phase_us) + 1}us" for _ in range(2))
-    loss = {"when": {**read.when, "every": draw.of((2, 2, 3))}, "start": at, "until": draw.until, "duration": "0us"}
+    read, phase_us = draw.choose(reads), kinds.until_ns // 1000
+    at, down = (f"{int(draw.draw_log_uniform(0.01, 0.2) * phase_us) + 1}us" for _ in range(2))
+    loss = {"when": {**read.when, "every": draw.choose((2, 2, 3))}, "start": at, "until": draw.until, "duration": "0us"}
     return [
         {"kind": "process-kill", "at": at, "restart_after": down, "target": {"follower": read.caller}},
         {"kind": "process-reply-loss", "target": {"party": "emitter"}, **loss},
@@ -226,16 +226,16 @@ def draw_reconnections(stream: Stream, kinds: TriggerKinds) -> list[Line]:
 
 def _draw_call_failure(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence]) -> Line:
     """Let one kind of call fail, often for so long that its callers stop retrying."""
-    kind, effects = _choose_by_weight(draw, among, [kind.count.bit_length() for kind in among]), draw.of(_EFFECTS)
+    kind, effects = _choose_by_weight(draw, among, [kind.count.bit_length() for kind in among]), draw.choose(_EFFECTS)
     lasts_us = int(
-        _draw_noticed_outage_us(draw, 0.7 * phase_us) if draw.chance(0.4) else draw.between(0.3, 0.7) * phase_us
+        _draw_noticed_outage_us(draw, 0.7 * phase_us) if draw.chance(0.4) else draw.draw_log_uniform(0.3, 0.7) * phase_us
     )
     # The loads get some work done first, so that there is something to lose.
     at_us = int((0.3 + 0.7 * draw.stream.uniform()) * (phase_us - lasts_us))
     line: Line = {"kind": "rpc-failure", "at": f"{at_us}us", "duration": f"{lasts_us}us", "message": kind.name}
-    line |= {"effects": list(effects), "share": draw.of((1.0, 1.0, 0.5, 0.2))}
+    line |= {"effects": list(effects), "share": draw.choose((1.0, 1.0, 0.5, 0.2))}
     if "stall" in effects:
-        line["delay"] = f"{int(_draw_noticed_outage_us(draw, lasts_us) * draw.between(0.02, 1)) + 1}us"
+        line["delay"] = f"{int(_draw_noticed_outage_us(draw, lasts_us) * draw.draw_log_uniform(0.02, 1)) + 1}us"
     if kind.caller:
         line["caller"] = kind.caller
     return line | {"target": {"machine": list(draw.targets.servers), "mode": "all"}}
@@ -253,8 +253,8 @@ def _crash_points(draw: FaultSampler, kinds: TriggerKinds, outgoing: Sequence[Oc
         kind = _choose_by_weight(draw, outgoing, [sqrt(kind.count) for kind in outgoing])
         when = {**kind.when, "nth": 1 + draw.stream.integer(1 + kind.count // (4 * _CRASH_POINTS))}
         if draw.chance(0.3):
-            when["delay"] = f"{int(draw.between(50, 3000))}us"
-        down_us = int(draw.between(0.002, 0.3) * part_us) + 1
+            when["delay"] = f"{int(draw.draw_log_uniform(50, 3000))}us"
+        down_us = int(draw.draw_log_uniform(0.002, 0.3) * part_us) + 1
         timing = {"start": f"{part * part_us}us", "until": f"{(part + 1) * part_us - down_us}us"}
         lines.append(
             {"kind": "process-kill", "target": {"party": "peer"}, "when": when, **timing, "restart_after": f"{down_us}us"}
@@ -271,9 +271,9 @@ def _draw_chain_triggers(stream: Stream, kinds: TriggerKinds, among: Sequence[Oc
 def _draw_outages(draw: FaultSampler, phase_us: int) -> list[Line]:
     """Take out one process under check after the other, each for long enough that its peers notice."""
     lines: list[Line] = []
-    at_us = int(draw.between(0.1, 0.25) * phase_us)
+    at_us = int(draw.draw_log_uniform(0.1, 0.25) * phase_us)
     while at_us + (lasts_us := int(_draw_noticed_outage_us(draw, _LONGEST_IN_CHAINS * phase_us))) < phase_us:
-        kind = draw.of(("process-kill", "process-pause") * 2 + ("machine-crash", "network-partition"))
+        kind = draw.choose(("process-kill", "process-pause") * 2 + ("machine-crash", "network-partition"))
         line: Line = {
             "kind": kind,
             "at": f"{at_us}us",
@@ -281,15 +281,15 @@ def _draw_outages(draw: FaultSampler, phase_us: int) -> list[Line]:
             _get_duration_key(kind): f"{lasts_us}us",
         }
         lines.append(line | {"split": "one"} if kind == "network-partition" else line)
-        at_us += lasts_us + 1 + int(draw.between(0.04, 0.16) * phase_us)
+        at_us += lasts_us + 1 + int(draw.draw_log_uniform(0.04, 0.16) * phase_us)
     return lines
 
 
 def _draw_noticed_outage_us(draw: FaultSampler, longest_us: float) -> float:
     """Pick the length of an outage that outlasts one of the scenario's timeouts, mostly of a system under check."""
     pools = ([time_ns / 1000 for time_ns in pool if time_ns / 1000 < longest_us] for pool in draw.targets.aim.timeouts_ns)
-    timeouts_us = draw.of([pool for pool in pools if pool] or [[draw.targets.timeout_ms * 1000]])
-    return float(min(draw.of(timeouts_us) * draw.between(1, 3), longest_us))
+    timeouts_us = draw.choose([pool for pool in pools if pool] or [[draw.targets.timeout_ms * 1000]])
+    return float(min(draw.choose(timeouts_us) * draw.draw_log_uniform(1, 3), longest_us))
 
 
 def _get_duration_key(kind: str) -> str:
@@ -309,23 +309,23 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
     is_reply_loss = line["kind"] == "process-reply-loss"
     # At once; or before what the step has sent is on the wire; or within the next round trips and syncs; or while a
     # timeout runs.
-    delay = draw.of(((), (1, 2), (1, 2), (1, 100), (20, 1000), (300, 10_000), (timeout_us / 10, 2 * timeout_us)))
-    delay_us = int(min(draw.between(*delay), phase_us / 10)) if delay and not is_reply_loss else 0
+    delay = draw.choose(((), (1, 2), (1, 2), (1, 100), (20, 1000), (300, 10_000), (timeout_us / 10, 2 * timeout_us)))
+    delay_us = int(min(draw.draw_log_uniform(*delay), phase_us / 10)) if delay and not is_reply_loss else 0
     if is_reply_loss:
-        lasts_us = 0.0 if awaited.key == "reply" and draw.chance(0.6) else draw.between(1000, timeout_us)
+        lasts_us = 0.0 if awaited.key == "reply" and draw.chance(0.6) else draw.draw_log_uniform(1000, timeout_us)
     elif draw.chance(0.3 if line["kind"] in ("process-kill", "machine-crash") else 0.15):
         # Back before anyone takes over.
-        lasts_us = draw.between(1000, timeout_us)
+        lasts_us = draw.draw_log_uniform(1000, timeout_us)
     elif draw.chance(0.6):
         lasts_us = _draw_noticed_outage_us(draw, longest_us)
     else:
-        lasts_us = draw.between(min(max(timeout_us, longest_us / 10), longest_us), longest_us)
+        lasts_us = draw.draw_log_uniform(min(max(timeout_us, longest_us / 10), longest_us), longest_us)
     lasts_us = int(min(lasts_us, longest_us))
     until_us = phase_us - lasts_us
     # What is rare is awaited from the start, unless that may be only the start-up. What is frequent, from any time.
     from_start = draw.chance(0.8 if awaited.follows_faults or not awaited.count else 0.5 if awaited.count < 10 else 0.1)
     start_us = 0 if from_start else int(stream.uniform() * (0.3 if awaited.count < 10 else 0.8) * until_us)
-    when: Line = {**awaited.when, "nth": int(draw.between(1, 1.5 + min(awaited.count, 16) / 2))}
+    when: Line = {**awaited.when, "nth": int(draw.draw_log_uniform(1, 1.5 + min(awaited.count, 16) / 2))}
     if from_start and awaited.count:
         when["nth"] = 1 + stream.integer(awaited.count if not awaited.follows_faults else when["nth"])
     if delay_us:
@@ -333,7 +333,7 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
     # Repeats leave most of the phase free, so that the clients still make progress.
     times = min(2 + stream.integer(20 if is_reply_loss else 5), int(longest_us / max(lasts_us, 1)))
     if times > 1 and draw.chance(0.6):
-        when |= {"every": int(draw.between(1, 1.5 + awaited.count / times)), "times": times}
+        when |= {"every": int(draw.draw_log_uniform(1, 1.5 + awaited.count / times)), "times": times}
     lasting = _get_duration_key(line["kind"])
     return line | {"when": when, "start": f"{start_us}us", "until": f"{until_us}us", lasting: f"{lasts_us}us"}
 
@@ -360,23 +360,23 @@ def _draw_action(draw: FaultSampler, awaited: Occurrence) -> Line:
     serving = "peer" if awaited.key == "message" else "emitter"
     if serving in awaited.processes and draw.chance(0.4 if awaited.key == "reply" else 0.1):
         return {"kind": "process-reply-loss", "target": {"party": serving}}
-    kind = draw.of(("process-kill",) * 3 + ("machine-crash", "process-pause", "network-partition") * 2)
+    kind = draw.choose(("process-kill",) * 3 + ("machine-crash", "process-pause", "network-partition") * 2)
     groups, victim = draw.targets.groups, draw.stream.uniform()
     target: Line = {"party": awaited.processes[0]}
     if victim < 0.2 and groups:
         system = awaited.name.partition(".")[0]
         near = [role for role in groups if role == awaited.role or role.partition(".")[0] == system]
-        role = draw.of(near if near and draw.chance(0.7) else groups)
+        role = draw.choose(near if near and draw.chance(0.7) else groups)
         has_followers = len(draw.targets.roles[role]) > 1
         target = {"follower" if has_followers and kind != "network-partition" and draw.chance(0.3) else "leader": role}
     elif victim < 0.4 and len(awaited.processes) > 1:
-        target = {"party": draw.of(awaited.processes)}
+        target = {"party": draw.choose(awaited.processes)}
     elif victim < 0.4 and awaited.has_peer:
         # A fact names machines, not their processes.
-        target, kind = {"party": "peer"}, draw.of(("machine-crash", "network-partition"))
+        target, kind = {"party": "peer"}, draw.choose(("machine-crash", "network-partition"))
     elif victim > 0.85 and draw.targets.crowds and kind in ("process-kill", "process-pause"):
         # The process that asked for the step is often not the one that took it.
-        target = {"role": draw.of(draw.targets.crowds), "mode": "percent", "value": draw.of((50, 100))}
+        target = {"role": draw.choose(draw.targets.crowds), "mode": "percent", "value": draw.choose((50, 100))}
     if kind == "network-partition":
-        return {"kind": kind, "split": "one", "direction": draw.of(("both", "both", "in", "out")), "target": target}
+        return {"kind": kind, "split": "one", "direction": draw.choose(("both", "both", "in", "out")), "target": target}
     return {"kind": kind, "target": target}

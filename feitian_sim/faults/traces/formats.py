@@ -17,7 +17,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
 
-from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel import Duration, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 
 
@@ -65,7 +65,7 @@ class TraceConfig(StrictModel):
         "Default: midnight before the first row.",
     )
     length: Duration = Field(
-        default=written("1year"),
+        default=mark_as_text("1year"),
         description="How much of the trace is used; default 1year. Source: rates are published per year.",
     )
     time_scale: float = Field(

@@ -23,15 +23,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.fault import Unit
 from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.faults.traces.formats import TraceConfig, TraceFormat, resolve_format
-from feitian_sim.faults.traces.rows import BadRow, Row, rows, start_instant_ns
+from feitian_sim.faults.traces.rows import BadRow, Row, read_rows, start_instant_ns
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
-from feitian_sim.kernel.units import duration_past, format_duration
+from feitian_sim.kernel.units import format_duration, format_duration_past
 
 _SHOWN = 10
 _OWN_NAME = re.compile(r"r[0-9]+/m[0-9]+(/d[0-9]+)?")
@@ -76,14 +76,14 @@ def read_trace(
     """
     known = _drop_unread_columns(resolve_format(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
-    read = list(rows(path, known))
+    read = list(read_rows(path, known))
     listed = cluster.own_names
     full_names = {name.partition("/")[2]: name for name in sorted(listed)}
     if unit == "disk":
         disks = {label: name for name, label in cluster.disk_labels.items()}
         read = [_with_full_disk_name(row, disks) if isinstance(row, Row) else row for row in read]
     read = [_with_rack(row, full_names) if isinstance(row, Row) else row for row in read]
-    given = [_own_name(row) for row in read if isinstance(row, Row)]
+    given = [_join_location(row) for row in read if isinstance(row, Row)]
     is_own = any("/".join(name.split("/")[:2]) in listed for name in given) or all(map(_OWN_NAME.fullmatch, given))
     fit = config.fit or ("names" if is_own else "fold")
     unknown_rows = _find_unknown_parts(read, unit, cluster) if fit == "names" else {}
@@ -91,7 +91,7 @@ def read_trace(
     good = [row for row in read if isinstance(row, Row)]
     bad = [row for row in read if isinstance(row, BadRow)]
     if bad and config.on_bad_row == "error":
-        raise ScenarioError(_bad_row_message(path, bad))
+        raise ScenarioError(_describe_bad_rows(path, bad))
     reasons = {"does not parse": len(bad) - len(unknown_rows), "not in the cluster": len(unknown_rows)}
     dropped = {reason: count for reason, count in reasons.items() if count}
     start_ns = _start_ns(config, good)
@@ -166,11 +166,11 @@ def _explain_empty_trace(
     since_start_ns = first.time_ns - start_ns
     longer = ""
     if 0 <= since_start_ns < config.length:
-        longer = f", or duration: {duration_past(round(since_start_ns * config.time_scale))}"
+        longer = f", or duration: {format_duration_past(round(since_start_ns * config.time_scale))}"
     return f'{text}. Write trace.start: "{first.time}"{longer}'
 
 
-def _bad_row_message(path: Path, bad: Sequence[BadRow]) -> str:
+def _describe_bad_rows(path: Path, bad: Sequence[BadRow]) -> str:
     lines = [f"{path}:{row.line}: {row.what}" for row in bad[:_SHOWN]]
     if len(bad) > _SHOWN:
         lines.append(f"and {len(bad) - _SHOWN} more rows like these")
@@ -214,7 +214,7 @@ class _FirstSeen:
         self._numbers: dict[tuple[Key, ...], int] = {}
         self._counts: dict[tuple[Key, ...], int] = {}
 
-    def number(self, *path: Key) -> int:
+    def assign_number(self, *path: Key) -> int:
         if path not in self._numbers:
             parent = path[:-1]
             self._numbers[path] = self._counts.get(parent, 0)
@@ -224,7 +224,7 @@ class _FirstSeen:
 
 def _with_full_disk_name(row: Row, full_names: Mapping[str, str]) -> Row:
     """Replace the place of a row that calls a disk as the machine list does (``osd.3``)."""
-    full = full_names.get(_own_name(row).rpartition("/")[2])
+    full = full_names.get(_join_location(row).rpartition("/")[2])
     if full is None:
         return row
     rack, machine, disk = full.split("/")
@@ -237,7 +237,7 @@ def _with_rack(row: Row, full_names: Mapping[str, str]) -> Row:
     return row if full is None else replace(row, rack=(full.partition("/")[0],))
 
 
-def _own_name(row: Row) -> str:
+def _join_location(row: Row) -> str:
     """Join the row's location columns into one name; a column may include the earlier ones (r3, r3/m12)."""
     name = ""
     for part in (*row.rack, *row.machine, *row.disk):
@@ -247,19 +247,19 @@ def _own_name(row: Row) -> str:
 
 def _find_unknown_parts(read: Sequence[Row | BadRow], unit: Unit, cluster: ClusterConfig) -> dict[int, BadRow]:
     """Return a ``BadRow`` for each row that names a part missing from the cluster, keyed by line number."""
-    where = places(cluster, {})
+    where = build_places(cluster, {})
     names = where.disks if unit == "disk" else where.servers
     there = dict.fromkeys(names)
-    strange = [row for row in read if isinstance(row, Row) and not row.left_out and _own_name(row) not in there]
+    strange = [row for row in read if isinstance(row, Row) and not row.left_out and _join_location(row) not in there]
     # Looking for the nearest name takes long, and only the first rows are shown.
     return {
-        row.line: BadRow(row.line, describe_unknown(unit, _own_name(row), names) if place < _SHOWN else "")
+        row.line: BadRow(row.line, describe_unknown(unit, _join_location(row), names) if place < _SHOWN else "")
         for place, row in enumerate(strange)
     }
 
 
 def _place_by_name(good: Sequence[Row], _unit: Unit, _cluster: ClusterConfig) -> list[str | None]:
-    return [_own_name(row) for row in good]
+    return [_join_location(row) for row in good]
 
 
 def _place_by_folding(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
@@ -267,9 +267,9 @@ def _place_by_folding(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -
     there = _list_servers(cluster)
     names: list[str | None] = []
     for row in good:
-        lap, rack = divmod(seen.number(row.rack), cluster.racks)
-        lap, machine = divmod(seen.number(row.rack, row.machine) + lap, len(there[rack]))
-        _, disk = divmod(seen.number(row.rack, row.machine, row.disk) + lap, max(1, there[rack][machine][1]))
+        lap, rack = divmod(seen.assign_number(row.rack), cluster.racks)
+        lap, machine = divmod(seen.assign_number(row.rack, row.machine) + lap, len(there[rack]))
+        _, disk = divmod(seen.assign_number(row.rack, row.machine, row.disk) + lap, max(1, there[rack][machine][1]))
         names.append(_name(unit, there[rack][machine][0], disk))
     return names
 
@@ -292,15 +292,17 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
 def _list_servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
     """Return the name and the number of disks of each server, grouped by rack."""
     names = (name for name, _ in cluster.inventory.list_servers())
-    return [[(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.by_rack()]
+    return [
+        [(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.list_kinds_by_rack()
+    ]
 
 
 def _rank_keys(keys: Iterable[Key]) -> dict[Key, int]:
     distinct = dict.fromkeys(keys)
-    return {key: rank for rank, key in enumerate(sorted(distinct, key=_numbers_by_value))}
+    return {key: rank for rank, key in enumerate(sorted(distinct, key=_build_natural_sort_key))}
 
 
-def _numbers_by_value(key: Key) -> tuple[tuple[int, int, str], ...]:
+def _build_natural_sort_key(key: Key) -> tuple[tuple[int, int, str], ...]:
     return tuple((0, int(part), part) if part.isdecimal() else (1, 0, part) for part in key)
 
 

@@ -54,7 +54,7 @@ class BadRow:
     what: str
 
 
-def rows(path: Path, known: TraceFormat) -> Iterator[Row | BadRow]:
+def read_rows(path: Path, known: TraceFormat) -> Iterator[Row | BadRow]:
     """All rows of the file in order. Raises ScenarioError when the file as a whole cannot be read."""
     with closing(read_csv_rows(path)) as records:
         _, header = next(records, (1, None))
@@ -67,7 +67,7 @@ def rows(path: Path, known: TraceFormat) -> Iterator[Row | BadRow]:
             yield _parse_row(line, header, cells, known)
 
 
-def instant_ns(text: str, time_format: TimeFormat) -> int:
+def parse_instant_ns(text: str, time_format: TimeFormat) -> int:
     """Parse a trace timestamp into integer nanoseconds on the trace's clock. Raises ValueError."""
     return _parse_time(text, time_format)[0]
 
@@ -75,10 +75,10 @@ def instant_ns(text: str, time_format: TimeFormat) -> int:
 def start_instant_ns(text: str, time_format: TimeFormat) -> int:
     """Parse a scenario's trace start time, in the trace's format or ISO format. Raises ValueError."""
     try:
-        return instant_ns(text, time_format)
+        return parse_instant_ns(text, time_format)
     except ValueError as error:
         try:
-            return instant_ns(text, "iso")
+            return parse_instant_ns(text, "iso")
         except ValueError:
             raise error from None
 
@@ -91,10 +91,10 @@ def _parse_time(text: str, time_format: TimeFormat) -> tuple[int, int]:
     unit = _UNITS.get(time_format)
     try:
         if unit is not None:
-            time_ns, offset = _exact_ns(Decimal(text) * unit), timedelta(0)
+            time_ns, offset = _round_to_ns(Decimal(text) * unit), timedelta(0)
         else:
             # Local times without an offset are taken literally: intervals across a clock change are off by an hour.
-            moment = _us_time(text) if time_format == "us" else _iso_time(text)
+            moment = _parse_us_time(text) if time_format == "us" else _parse_iso_time(text)
             offset = moment.utcoffset() or timedelta(0)
             since = (moment.replace(tzinfo=UTC) - _EPOCH) - offset
             time_ns = (since // timedelta(microseconds=1)) * MICROSECOND
@@ -107,14 +107,14 @@ def _parse_time(text: str, time_format: TimeFormat) -> tuple[int, int]:
     return time_ns, time_ns - (time_ns + (offset // timedelta(microseconds=1)) * MICROSECOND) % DAY
 
 
-def _iso_time(text: str) -> datetime:
+def _parse_iso_time(text: str) -> datetime:
     # Python reads some numbers of seconds or milliseconds as a date and an hour.
     if text.isdecimal() and len(text) != len("20190104"):
         raise ValueError(text)
     return datetime.fromisoformat(text)
 
 
-def _us_time(text: str) -> datetime:
+def _parse_us_time(text: str) -> datetime:
     match = _US_TIME.match(text)
     if match is None:
         raise ValueError(text)
@@ -122,7 +122,7 @@ def _us_time(text: str) -> datetime:
     return datetime(year, month, day, hour, minute, second)
 
 
-def _exact_ns(value: Decimal) -> int:
+def _round_to_ns(value: Decimal) -> int:
     if not value.is_finite() or value < 0:
         raise ValueError(str(value))
     return int(value.to_integral_value())
@@ -152,7 +152,7 @@ def _parse_row(line: int, header: list[str], cells: list[str], known: TraceForma
             rack=named(record, columns.rack),
             machine=named(record, columns.machine),
             disk=named(record, columns.disk),
-            down_ns=None if down is None else _down_ns(down),
+            down_ns=None if down is None else _parse_downtime_ns(down),
             left_out=left_out,
         )
     except ValueError as error:
@@ -170,9 +170,9 @@ def _read_names(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[st
     return tuple(record[column].strip() for column in columns)
 
 
-def _down_ns(text: str) -> int:
+def _parse_downtime_ns(text: str) -> int:
     try:
-        return _exact_ns(Decimal(text) * MINUTE)
+        return _round_to_ns(Decimal(text) * MINUTE)
     except (ValueError, InvalidOperation):
         raise ValueError(f"{text!r} is not a time in minutes: 90 would be") from None
 

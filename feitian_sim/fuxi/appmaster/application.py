@@ -56,7 +56,7 @@ class ApplicationKind(Protocol):
         """Start the master in a new process, either fresh or from the state of the previous attempt."""
         ...
 
-    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
+    def explain_rejection(self, description: Any, config: FuxiConfig) -> str:
         """Return why this cell cannot run the application, as a message for the client; empty if it can."""
         ...
 

@@ -36,7 +36,7 @@ class BlacklistBackoff:
             if self._sim.now - self._cleared_ns > 2 * self._config.heartbeat.timeout:
                 self._delay_ns = self._config.retry
             delay_ns = self._config.probe_timeout if self._has_timeout else self._delay_ns
-            self._timer = self._owner.timer(delay_ns, self._expire)
+            self._timer = self._owner.start_timer(delay_ns, self._expire)
         elif not is_blocked and self._timer is not None:
             self._timer.cancel()
             self._timer = None

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
-from feitian_sim.fuxi.ports import tubo_at, workers_at
+from feitian_sim.fuxi.ports import format_tubo_address, format_workers_address
 from feitian_sim.fuxi.worker_messages import ListWorkers, StartWorkers, StopWorkers, WorkerList, WorkerSpec
 from feitian_sim.kuafu import CallError
 
@@ -28,16 +28,18 @@ class MachineCalls:
     def start(self, machine: str, spec: WorkerSpec, workers: Sequence[int]) -> None:
         """Request the Tubo on ``machine`` to start ``workers``."""
         address = self._host.endpoint.address
-        self._call(machine, tubo_at(machine), StartWorkers(self._app, self._attempt, address, spec, tuple(workers)))
+        self._call(
+            machine, format_tubo_address(machine), StartWorkers(self._app, self._attempt, address, spec, tuple(workers))
+        )
 
     def stop(self, machine: str, workers: Sequence[int]) -> None:
         """Request the Tubo on ``machine`` to stop ``workers``."""
-        self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
+        self._call(machine, format_tubo_address(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
     def query(self, machine: str, received: Callable[[WorkerList], object]) -> None:
         """Query the worker runtime for the workers that run on a machine."""
         message = ListWorkers(self._app, self._attempt, self._host.endpoint.address)
-        self._call(machine, workers_at(machine), message, received)
+        self._call(machine, format_workers_address(machine), message, received)
 
     def _call(self, machine: str, address: str, message: object, received: Callable[[Any], object] | None = None) -> None:
         losses = self._lost.get(machine, 0)

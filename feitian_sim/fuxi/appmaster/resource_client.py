@@ -30,7 +30,7 @@ from feitian_sim.fuxi.messages import (
     UnitDemand,
 )
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.ports import tubo_at
+from feitian_sim.fuxi.ports import format_tubo_address
 from feitian_sim.fuxi.progress import JobProgress
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.worker_messages import StopWorkers
@@ -267,7 +267,9 @@ class ResourceClient:
     def return_unused(self, unit: int, machine: str, count: int) -> None:
         """Return granted resource units for which no worker was started; retry until the Tubo answers."""
         self.record_release(unit, machine, count)
-        self._send_until_answered(tubo_at(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),)))
+        self._send_until_answered(
+            format_tubo_address(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),))
+        )
 
     def report_bad_machine(self, machine: str, reason: str) -> None:
         """Report that the application has put the machine on its own blacklist."""
@@ -327,7 +329,7 @@ class ResourceClient:
 
     def _on_registration_failed(self, _: CallError) -> None:
         self._registering = False
-        self._registration_retry = self._endpoint.owner.timer(self._retry_ns, self._register)
+        self._registration_retry = self._endpoint.owner.start_timer(self._retry_ns, self._register)
 
     def _on_registered(self, reply: Registered) -> None:
         self._registering = False

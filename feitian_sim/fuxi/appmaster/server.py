@@ -22,7 +22,7 @@ from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.ports import workers_at
+from feitian_sim.fuxi.ports import format_workers_address
 from feitian_sim.fuxi.prober import Prober, ProbeTarget
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
@@ -224,7 +224,7 @@ class AppMasterServer(ABC):
         workers = self.core.pool.workers.values() if self.core is not None and not self.core.is_over else ()
         for place in dict.fromkeys(worker.machine for worker in workers):
             machine = self._get_machine_name(place)
-            yield ProbeTarget(self._app, machine, workers_at(machine), is_master=False)
+            yield ProbeTarget(self._app, machine, format_workers_address(machine), is_master=False)
 
     def _give_up_workers(self, runtime: ProbeTarget) -> None:
         self._blacklist_backoff.record_timeout()
@@ -263,4 +263,4 @@ class AppMasterServer(ABC):
         if self._check is not None:
             self._check.cancel()
         self._check_ns = check_ns
-        self._check = self._clock.timer(self._owner, check_ns, self.update_core, "wake")
+        self._check = self._clock.start_timer(self._owner, check_ns, self.update_core, "wake")

@@ -39,7 +39,7 @@ from feitian_sim.fuxi.scheduler.allocations import MASTER
 from feitian_sim.fuxi.scheduler.matching import Matcher
 from feitian_sim.fuxi.scheduler.preemption import Preemption
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied, Move, Place, Scheduler
-from feitian_sim.fuxi.shortage import shortages
+from feitian_sim.fuxi.shortage import list_shortages
 from feitian_sim.fuxi.tubo.launcher import draw_process_ns
 from feitian_sim.fuxi.wiring import create_policies
 from feitian_sim.hardware import Daemon, Machine
@@ -83,7 +83,7 @@ class BatchedFuxi:
     """A Fuxi cell in the batched model. It is its own client: see :mod:`feitian_sim.fuxi.loads.job_client`."""
 
     def __init__(self, context: CellContext, config: FuxiConfig) -> None:
-        self.config = config = config.in_cluster(context.datacenter.config)
+        self.config = config = config.adapt_to_cluster(context.datacenter.config)
         self.sim = sim = context.sim
         # Batches only save messages.
         self.job_config = config.jobs.model_copy(update={"batch": 0})
@@ -100,7 +100,7 @@ class BatchedFuxi:
             **create_policies(context),
         )
         self.needs_progress = self._scheduler.needs_progress
-        self._capacities = [self.capacity_of(machine) for machine in hardware]
+        self._capacities = [self.compute_capacity(machine) for machine in hardware]
         self._master_vector = config.master_unit
         tubo = config.tubo
         self._master_start = _Delay(sim, config.application_master.start, "fuxi.master_start")
@@ -158,9 +158,9 @@ class BatchedFuxi:
         """The client of any user."""
         return self
 
-    def capacity_of(self, machine: Machine) -> Vector:
+    def compute_capacity(self, machine: Machine) -> Vector:
         """The resources that a machine offers."""
-        return self.config.resources.capacity(machine.config)
+        return self.config.resources.compute_capacity(machine.config)
 
     def get_known_apps(self) -> Mapping[str, object]:
         """The jobs that have not ended."""
@@ -193,7 +193,7 @@ class BatchedFuxi:
         job = self._jobs[app] = _Job(plan, now_ns, now_ns)
         self.sim.emit(AppSubmitted(app, kind, plan.user))
         if self.needs_progress:
-            scheduler.report(app, plan.progress())
+            scheduler.report(app, plan.build_progress())
         done(Submitted(app))
         if plan.is_rigid:
             self._start_master(job, None)
@@ -532,11 +532,11 @@ class BatchedFuxi:
         for job in self._jobs.values():
             if job.runner is not None:
                 job.runner.emit_open()
-        for wanted in shortages(self._scheduler):
+        for wanted in list_shortages(self._scheduler):
             self.sim.emit(wanted)
 
     def _list_worker_machines(self) -> dict[str, list[str]]:
-        held = {app: self._scheduler.holdings(app) for app in self._jobs}
+        held = {app: self._scheduler.count_grants(app) for app in self._jobs}
         places = {app: [self.names[machine] for unit, machine in units if unit != MASTER] for app, units in held.items()}
         return {app: names for app, names in places.items() if names}
 

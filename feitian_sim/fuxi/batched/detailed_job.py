@@ -65,7 +65,7 @@ class DetailedJob:
         self._sim = cell.sim
         self._plan = plan
         self._machines = cell.machines
-        draws = cell.sim.private_stream("fuxi.job", plan.name, "", 1)
+        draws = cell.sim.create_private_stream("fuxi.job", plan.name, "", 1)
         self._failures = draws.child("failures")
         self._storage = storage = cell.storage if moves_data(plan) else None
         splits = [() if storage is None else storage.list_splits(task) for task in plan.tasks]

@@ -37,8 +37,10 @@ _SLOW_S = 120
 def list_omitted(scenario: LintContext) -> Iterator[tuple[KeyPath, str]]:
     """Yield the parts of a scenario that the batched model does not have."""
     yield from _list_omitted_sections(scenario)
-    loads, faults, operations = ([item for _, item in scenario.items(key)] for key in ("load", "faults", "operations"))
-    yield from list_omitted_items(loads, faults, operations, scenario.sections())
+    loads, faults, operations = (
+        [item for _, item in scenario.list_items(key)] for key in ("load", "faults", "operations")
+    )
+    yield from list_omitted_items(loads, faults, operations, scenario.get_sections())
 
 
 def _list_neighbors(*, has_shennong: bool) -> tuple[str, ...]:
@@ -49,7 +51,7 @@ def _list_neighbors(*, has_shennong: bool) -> tuple[str, ...]:
 def _list_omitted_sections(scenario: LintContext) -> Iterator[tuple[KeyPath, str]]:
     written = scenario.source.data
     others = _list_neighbors(has_shennong=written.get("shennong") is not None)
-    for name in scenario.sections():
+    for name in scenario.get_sections():
         if name not in ("fuxi", *others) and written.get(name) is not None:
             yield (name,), f"runs only beside pangu and shennong, not {name}"
     if written.get("check") is not None:
@@ -85,35 +87,35 @@ def list_omitted_items(
             yield (*path, "when"), "has no messages"
 
 
-def batched_has_everything(scenario: LintContext) -> Iterator[Problem]:
+def check_batched_support(scenario: LintContext) -> Iterator[Problem]:
     """Reject the sections that the batched model leaves out. A general rule applies :func:`list_omitted_items`."""
-    fuxi = scenario.config(FuxiConfig)
+    fuxi = scenario.find_config(FuxiConfig)
     if fuxi is not None and fuxi.is_batched:
         for path, what in _list_omitted_sections(scenario):
-            yield scenario.problem(path, f"Fuxi's batched model {what}: {REMEDY}")
-        pangu = scenario.config(PanguConfig)
+            yield scenario.create_problem(path, f"Fuxi's batched model {what}: {REMEDY}")
+        pangu = scenario.find_config(PanguConfig)
         if pangu is not None and pangu.model != "batched":
             message = f"Fuxi's batched model cannot use explicit Pangu: set pangu.model: batched, or {REMEDY}"
-            yield scenario.problem(("pangu",), message, at_key=True)
+            yield scenario.create_problem(("pangu",), message, at_key=True)
 
 
-def batched_would_be_faster(scenario: LintContext) -> Iterator[Problem]:
+def check_batched_would_be_faster(scenario: LintContext) -> Iterator[Problem]:
     """Warn if the explicit model would take minutes for a trace that the batched model can replay."""
-    fuxi = scenario.config(FuxiConfig)
-    has_pangu = scenario.config(PanguConfig) is not None
+    fuxi = scenario.find_config(FuxiConfig)
+    has_pangu = scenario.find_config(PanguConfig) is not None
     if fuxi is None or fuxi.is_batched or has_pangu or any(True for _ in list_omitted(scenario)):
         return
-    for path, load in scenario.items("load"):
+    for path, load in scenario.list_items("load"):
         if not isinstance(load, FuxiTraceLoad):
             continue
         try:
-            paths = [scenario.data_file(name) for name in load.file]
+            paths = [scenario.resolve_data_file(name) for name in load.file]
             end_ns = None if load.arrival or load.clients else round((scenario.duration - load.start) / load.time_scale)
             jobs, instances = estimate_instances(load.format, paths, load.selection, end_ns, _is_slow)
         except ScenarioError:
             continue
         if _is_slow(jobs, instances):
-            yield scenario.problem(
+            yield scenario.create_problem(
                 path,
                 f"the explicit model takes over {_SLOW_S // 60} CPU minutes for the first {jobs:,} jobs of this trace "
                 "alone, and the batched model 10 to 50 times less: set fuxi.model: batched",

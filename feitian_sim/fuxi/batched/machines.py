@@ -101,9 +101,9 @@ class Machines:
         beat = self._beat
         now_ns = self._sim.now
         if index not in self._timeouts and index not in self._lost:
-            self._last_seen_ns[index] = seen_ns = max(0, self._times.last_arrival_ns(machine.name, now_ns))
+            self._last_seen_ns[index] = seen_ns = max(0, self._times.compute_last_arrival_ns(machine.name, now_ns))
             due_ns = -(-(seen_ns + beat.timeout) // beat.scan) * beat.scan
-            self._timeouts[index] = self._sim.timer(due_ns - now_ns, self._lose, machine)
+            self._timeouts[index] = self._sim.start_timer(due_ns - now_ns, self._lose, machine)
         self._update(machine)
 
     def _lose(self, machine: Machine) -> None:

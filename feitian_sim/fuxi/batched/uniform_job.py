@@ -164,7 +164,7 @@ class UniformJob:
     def describe_progress(self) -> JobProgress:
         """Return the job's remaining work, for the fairness policy."""
         sizes = [(task.plan.instances, task.plan.instances - task.done, float(task.time_ns)) for task in self.tasks]
-        return self._plan.progress(sizes)
+        return self._plan.build_progress(sizes)
 
     def log_wave(self, wave: Wave, phase: Phase) -> None:
         """Record what a wave has been doing until now, unless its task has ended."""

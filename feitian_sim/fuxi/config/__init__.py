@@ -20,13 +20,13 @@ from feitian_sim.fuxi.resources import (
     STORAGE,
     Dimensions,
     Vector,
-    gpu_of,
-    other_than,
+    format_gpu_resource,
+    format_other_gpu_resource,
 )
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.distributions import DurationDistribution
 from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
@@ -44,12 +44,12 @@ class ResourcesConfig(StrictModel):
         "of VLDB 2014 sec. 5.2 offer all of their 24.",
     )
     reserved_memory: Annotated[Size, Times(0)] = Field(
-        default=written("7.6GB"),
+        default=mark_as_text("7.6GB"),
         description="Memory of each machine that is kept for the system, in size units; default 7.6GB. Source: VLDB 2014 "
         "sec. 5.2, 442 TB in all of 5,000 machines with 96 GB.",
     )
     storage: Annotated[Size, Acts.CAPACITY] = Field(
-        default=written("1TB"),
+        default=mark_as_text("1TB"),
         description="Local storage of each machine that has disks, in size units; default 1TB. Source: own assumption, "
         "half of a disk of VLDB 2014's machines.",
     )
@@ -65,11 +65,11 @@ class ResourcesConfig(StrictModel):
 
     @field_validator("virtual")
     @classmethod
-    def _names(cls, virtual: dict[str, int]) -> dict[str, int]:
+    def _check_virtual_resources(cls, virtual: dict[str, int]) -> dict[str, int]:
         for name, count in virtual.items():
             if name in PHYSICAL:
                 raise ValueError(f"{name} is no virtual resource: every machine has it")
-            if name == GPU or name.startswith(gpu_of("")):
+            if name == GPU or name.startswith(format_gpu_resource("")):
                 raise ValueError(f"{name} is no virtual resource: say in cluster.machine which GPUs machines have")
             if count < 0:
                 raise ValueError(f"a machine cannot have {count} of {name}")
@@ -80,16 +80,16 @@ class ResourcesConfig(StrictModel):
         """The cell's resource types, in the order used by resource vectors."""
         return Dimensions(tuple(self.virtual), self._gpus)
 
-    def in_cluster(self, cluster: ClusterConfig) -> ResourcesConfig:
+    def extend_with_gpu_models(self, cluster: ClusterConfig) -> ResourcesConfig:
         """Return this configuration extended with the GPU models found in ``cluster``."""
         models = dict.fromkeys(kind.machine.gpu for kind in cluster.kinds if kind.machine.gpus)
         if not models:
             return self
-        found = self.model_copy()
-        found._gpus = tuple(model for model in models if model is not None)
-        return found
+        extended = self.model_copy()
+        extended._gpus = tuple(model for model in models if model is not None)
+        return extended
 
-    def capacity(self, machine: MachineConfig) -> Vector:
+    def compute_capacity(self, machine: MachineConfig) -> Vector:
         """Return the resource vector that a machine with this configuration offers to applications."""
         amounts = {
             CPU: max(0, int((machine.cores - self.reserved_cores) * MILLICORES)),
@@ -100,9 +100,11 @@ class ResourcesConfig(StrictModel):
         if machine.gpus and self._gpus is not None:
             amounts[GPU] = machine.gpus * ONE_GPU
             if machine.gpu is not None:
-                amounts[gpu_of(machine.gpu)] = machine.gpus * ONE_GPU
-                amounts |= {other_than(model): PLENTY for model in self.dimensions.barred if model != machine.gpu}
-        return self.dimensions.vector(amounts)
+                amounts[format_gpu_resource(machine.gpu)] = machine.gpus * ONE_GPU
+                amounts |= {
+                    format_other_gpu_resource(model): PLENTY for model in self.dimensions.barred if model != machine.gpu
+                }
+        return self.dimensions.build_vector(amounts)
 
 
 class MasterProcessConfig(StrictModel):
@@ -115,7 +117,9 @@ class MasterProcessConfig(StrictModel):
         "Kubernetes or Slurm. Source: as a worker of VLDB 2014.",
     )
     memory: Annotated[Size, Times(0)] = Field(
-        default=written("2GB"), ge=0, description="Memory, in size units; default 2GB. Source: as a worker of VLDB 2014."
+        default=mark_as_text("2GB"),
+        ge=0,
+        description="Memory, in size units; default 2GB. Source: as a worker of VLDB 2014.",
     )
     priority: int = Field(
         default=1_000_000,
@@ -131,7 +135,7 @@ class MasterProcessConfig(StrictModel):
         "machines here are made to fail.",
     )
     start: Annotated[DurationDistribution, OneOf("0s"), Acts.COST, Basis.FITTED, Recovery.WAITS] = Field(
-        default=written("1.2s"),
+        default=mark_as_text("1.2s"),
         description="From the start command until it runs, beside messages and decisions, in time units or a "
         "distribution; default 1.2s. Source: VLDB 2014 sec. 5.2, a job's master is there 1.91 s after its submission.",
     )
@@ -141,22 +145,22 @@ class TuboConfig(StrictModel):
     """Times and limits of a Tubo for starting, watching and ending processes."""
 
     process_start: Annotated[DurationDistribution, OneOf("0s"), Acts.COST, Recovery.WAITS] = Field(
-        default=written("500ms"),
+        default=mark_as_text("500ms"),
         description="From fork to a worker that is ready, once its package is on the machine, in time units or a "
         "distribution; default 500ms. Source: own assumption, the start of a process with some hundred MB of libraries.",
     )
     thread_start: Annotated[DurationDistribution, Acts.COST] = Field(
-        default=written("1ms"),
+        default=mark_as_text("1ms"),
         description="The same for a worker that is a thread of a process that runs already; default 1ms. Source: own "
         "assumption.",
     )
     kill: Annotated[DurationDistribution, OneOf("0s"), Acts.COST] = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
     )
     watch_every: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("3s"),
+        default=mark_as_text("3s"),
         gt=0,
         description="Interval between memory checks of processes; default 3s. Source: YARN's "
         "yarn.nodemanager.container-monitor.interval-ms.",
@@ -168,13 +172,13 @@ class TuboConfig(StrictModel):
         "default 1. Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
     )
     allocation_timeout: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="How long workers wait for an allowance that does not come, and allowances for workers, before they "
         "are given up; default 30s. Source: own assumption, above the delay of a message that was lost twice.",
     )
     launch_timeout: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="How long it takes to find that a process cannot be launched (a damaged disk); default 10s. Source: "
         "own assumption.",
@@ -191,7 +195,7 @@ class DisableConfig(StrictModel):
         "Source: VLDB 2014 sec. 4.3.2, 'different JobMasters'; the number is an assumption.",
     )
     window: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("30m"),
+        default=mark_as_text("30m"),
         gt=0,
         description="An application's mark counts for this long; default 30m. Source: own assumption.",
     )
@@ -210,7 +214,7 @@ class DisableConfig(StrictModel):
         "sec. 4.3.2 has an upper bound; the number is an assumption.",
     )
     reenable_after: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("1h"),
+        default=mark_as_text("1h"),
         gt=0,
         description="A machine that was disabled for its marks or its failed launches is tried again after this; "
         "default 1h. Source: own assumption.",
@@ -221,16 +225,16 @@ class FuxiBeatConfig(StrictModel):
     """Heartbeats of Tubos, and how the FuxiMaster detects that one has failed."""
 
     every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
-        default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
+        default=mark_as_text("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
     )
     timeout: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
         "4.3.2 has a timeout; ten beats are an assumption.",
     )
     scan: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="The FuxiMaster scans for silent machines at multiples of this; default 1s. Source: as Pangu's.",
     )
@@ -258,29 +262,29 @@ class FuxiConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: "
         "as for Pangu's masters.",
     )
     rebuild: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time "
         "units; default 10s. Source: own assumption, three heartbeats.",
     )
     decision: Annotated[Duration, Cost(), Basis.MEASURED] = Field(
-        default=written("880us"),
+        default=mark_as_text("880us"),
         description="CPU time of the FuxiMaster for an application's request that may lead to grants, in time "
         "units; default 880us. Source: VLDB 2014 sec. 5.2, 0.88 ms on average.",
     )
     offer: Annotated[Duration, Cost()] = Field(
-        default=written("880us"),
+        default=mark_as_text("880us"),
         description="CPU time of the FuxiMaster for offering resources that a Tubo reports as free, in time units; "
         "default 880us. Source: as for decision.",
     )
     message: Annotated[Duration, Cost()] = Field(
-        default=written("20us"),
+        default=mark_as_text("20us"),
         description="CPU time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
         "Pangu's master.",
     )
@@ -295,40 +299,40 @@ class FuxiConfig(StrictModel):
         description="The FuxiMaster's queue of requests, heartbeats included. Rejected callers try again.",
     )
     grace: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         description="How long an application may take to end what was taken back, before its processes are killed; "
         "default 15s. Source: YARN's max_wait_before_kill.",
     )
     call: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Deadline of a call in Fuxi; default 5s. Source: as Pangu's.",
     )
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
-        default=written("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
+        default=mark_as_text("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
     )
     probe_timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10m"),
+        default=mark_as_text("10m"),
         gt=0,
         description="A worker or an application master that leaves all probes unanswered for this long is stopped and "
         "replaced, in time units; default 10m. Probes are a tenth of this apart. It does not limit how long a task "
         "runs. Source: Hadoop, mapreduce.task.timeout and yarn.am.liveness-monitor.expiry-interval-ms.",
     )
     watch: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         gt=0,
         description="Deadline of a client's call that waits for the end of an application, after which it retries, in "
         "time units; default 5m. Source: own assumption, so long that most jobs need one call.",
     )
     watch_margin: Duration = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="This long before the deadline of a long poll the FuxiMaster, or a package's "
         "tracker, answers all the same, in time units; default 1s. Source: own assumption, far above the latency of a "
         "message.",
     )
     drain: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10m"),
+        default=mark_as_text("10m"),
         description="How long instances of jobs may run on on a machine that is being drained, before they are run again "
         "elsewhere, in time units; default 10m. Source: own assumption, longer than most instances run; YARN's graceful "
         "decommissioning waits for up to 1 h.",
@@ -354,7 +358,7 @@ class FuxiConfig(StrictModel):
     disable: DisableConfig = Field(default_factory=DisableConfig, description="When a machine is taken out of use.")
 
     @model_validator(mode="after")
-    def _consistent(self) -> FuxiConfig:
+    def _check_timeouts(self) -> FuxiConfig:
         beat = self.heartbeat
         if beat.timeout < 2 * beat.every:
             raise ValueError("heartbeat.timeout must be at least twice heartbeat.every: one lost beat ends a machine")
@@ -362,9 +366,9 @@ class FuxiConfig(StrictModel):
             raise ValueError("watch must be longer than watch_margin: no answer would wait for an end")
         return self
 
-    def in_cluster(self, cluster: ClusterConfig) -> FuxiConfig:
+    def adapt_to_cluster(self, cluster: ClusterConfig) -> FuxiConfig:
         """Return this configuration with the GPUs of ``cluster`` added as resources."""
-        resources = self.resources.in_cluster(cluster)
+        resources = self.resources.extend_with_gpu_models(cluster)
         return self if resources is self.resources else self.model_copy(update={"resources": resources})
 
     @property
@@ -387,7 +391,7 @@ class FuxiConfig(StrictModel):
         """The resource vector of an application master."""
         of = self.application_master
         amounts = {CPU: int(of.cores * MILLICORES), MEMORY: of.memory}
-        return self.resources.dimensions.vector(amounts)
+        return self.resources.dimensions.build_vector(amounts)
 
     @property
     def is_served_in_order(self) -> bool:
@@ -402,5 +406,5 @@ class FuxiConfig(StrictModel):
         The master of a job of gangs takes no resources.
         """
         is_rigid = getattr(description, "is_rigid", False)
-        vector = self.resources.dimensions.vector({}) if is_rigid else self.master_unit
+        vector = self.resources.dimensions.build_vector({}) if is_rigid else self.master_unit
         return vector, self.application_master.priority + getattr(description, "priority", 0)

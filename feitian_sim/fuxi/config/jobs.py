@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery, WaitsWith
 
@@ -33,7 +33,7 @@ class BackupConfig(StrictModel):
         "2014, sec. 4.3.2, says several times.",
     )
     check_every: Annotated[Duration, Interval(), Acts.DELAY, Recovery.INDEPENDENT] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Interval between checks for stragglers; default 5s. Source: a fraction of a runtime.",
     )
@@ -92,7 +92,7 @@ class ShuffleConfig(StrictModel):
         "Hadoop and Spark use buffered I/O.",
     )
     read_ahead: Size = Field(
-        default=written("128KiB"),
+        default=mark_as_text("128KiB"),
         description="Bytes of an uncached output that a disk reads at a time, so that smaller parts share a seek while "
         "free memory can keep them, in size units; default 128KiB. Source: Linux, read_ahead_kb.",
     )
@@ -103,12 +103,12 @@ class ShuffleConfig(StrictModel):
         "pair of racks (count); default 20000. Source: design rule 5.",
     )
     window: Annotated[Duration, Times(0.25, 0.5)] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         description="The longest that consumers of a rack wait for others to share their bundles, in time units; default "
         "1s. They wait at most 3 % of the time that their fetches need. Source: small against the minutes of a bundle.",
     )
     retry: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("2s"),
+        default=mark_as_text("2s"),
         gt=0,
         description="A consumer retries output that is not ready yet after this; default 2s. Source: a fraction "
         "of an instance's time; Hadoop's reducers poll every second.",
@@ -119,7 +119,7 @@ class JobConfig(StrictModel):
     """Configuration of batch jobs and their JobMasters."""
 
     snapshot_every: Annotated[Duration, Times(0.1, 0.5, 4), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         description="At least this between two snapshots of a job, unless a task has just ended; default 5s. Source: own "
         "assumption: Fuxi, VLDB 2014, sec. 4.3.1, writes on every change; later changes are recovered from workers.",
     )
@@ -130,7 +130,7 @@ class JobConfig(StrictModel):
         "mapreduce.map.maxattempts.",
     )
     backoff: Annotated[Duration, Acts.DELAY] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Retry delay: an instance or a gang that has failed, lost its machine or been preempted waits this "
         "long before it requests resources again, in time units; default 0s. Source: Hadoop and Spark retry at once; a "
         "Job of Kubernetes waits 10 s, and Slurm 120 s.",
@@ -141,12 +141,12 @@ class JobConfig(StrictModel):
         "default: it does not grow. Source: Slurm; for a Job of Kubernetes it grows to 6 min.",
     )
     decision_cost: Annotated[Duration, Cost(), Basis.MEASURED] = Field(
-        default=written("25us"),
+        default=mark_as_text("25us"),
         description="CPU that a JobMaster spends for each instance that it schedules, in time units; default 25us. "
         "Source: Fuxi, VLDB 2014, sec. 4.2: 100,000 instances in less than 3 seconds.",
     )
     batch: Annotated[Duration, Times(0.01, 0.1, 0.5), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         description="Length of a batch, in time units: a worker gets as many waiting instances in one message as take "
         "about this time. All workers together get at most half of the instances that wait. Instances whose input has a "
         "location, or whose output is read while their task runs, are assigned one by one; 0s: all are; default 30s. "
@@ -166,7 +166,7 @@ class JobConfig(StrictModel):
         "report every 3 s.",
     )
     worker_idle: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How long a worker without an instance is kept, in time units; default 0s, it is given back at "
         "once. Source: the platform's design; workers are reused while the "
         "task has instances that wait.",
@@ -177,14 +177,14 @@ class JobConfig(StrictModel):
         "Source: Hadoop, mapreduce.job.reduce.slowstart.completedmaps.",
     )
     stream_timeout: Annotated[Duration, Times(0.5), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="Producers that wait for workers for this long take them from the consumers that stream from "
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
     adopt_timeout: Annotated[Duration, Times(0.5), Acts.DELAY, WaitsWith("fuxi-jobs", "fuxi-trace", "odps")] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="A restarted JobMaster waits this long for machines to report their workers; default 10s. "
         "Source: two deadlines of a call.",

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from feitian_sim.kernel import Size, StrictModel, written
+from feitian_sim.kernel import Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts, Basis
 
 
@@ -14,7 +14,7 @@ class PackageConfig(StrictModel):
     """Binaries that workers need on their machine, kept in Pangu."""
 
     size: Annotated[Size, Acts.COST, Basis.MEASURED] = Field(
-        default=written("400MB"), gt=0, description="Size, in size units; default 400MB. Source: VLDB 2014 sec. 5.2."
+        default=mark_as_text("400MB"), gt=0, description="Size, in size units; default 400MB. Source: VLDB 2014 sec. 5.2."
     )
     copies: int = Field(
         default=1,

@@ -6,26 +6,28 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel import Duration, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Interval, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery, WaitsWith
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, create_client_field
 
 
 class ServiceClientConfig(ClientPolicyConfig):
     """The client policy of the clients of a partitioned service."""
 
-    attempt_timeout: Annotated[Duration | None, Recovery.WAITS_IF_RAISED] = client_key(
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS_IF_RAISED] = create_client_field(
         "attempt_timeout",
         "2s",
         "own assumption, far above a request's time and below fuxi.call: a worker that does not answer may have lost "
         "the key",
     )
-    backoff: Duration = client_key("backoff", "40ms", "own assumption, below the time in which a partition moves")
-    backoff_max: Duration = client_key(
+    backoff: Duration = create_client_field(
+        "backoff", "40ms", "own assumption, below the time in which a partition moves"
+    )
+    backoff_max: Duration = create_client_field(
         "backoff_max", "1s", "as fuxi.retry", note="Also the pause after a failed read of the partition table."
     )
-    jitter: Jitter = client_key("jitter", "none", "own assumption")
+    jitter: Jitter = create_client_field("jitter", "none", "own assumption")
 
 
 _WITH_SERVICES = WaitsWith("fuxi-service", "ots", "ecs")
@@ -35,7 +37,7 @@ class ServiceConfig(StrictModel):
     """Settings of all services of the cell."""
 
     lease: Annotated[Duration, Acts.DELAY, _WITH_SERVICES] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         gt=0,
         description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in "
         "time units; "
@@ -43,7 +45,7 @@ class ServiceConfig(StrictModel):
         "ServiceMaster, so that this interrupts no service.",
     )
     renew_every: Annotated[Duration, Times(0.5), _WITH_SERVICES] = Field(
-        default=written("3s"),
+        default=mark_as_text("3s"),
         gt=0,
         description="Between a worker's renewals, which also report its load, in time units; default 3s. Source: as "
         "Fuxi's heartbeats.",
@@ -56,23 +58,23 @@ class ServiceConfig(StrictModel):
         "assumption, fifty times what is allowed to a quartz (200 ppm).",
     )
     margin: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         description="Besides drift, how much longer the ServiceMaster waits for a lease to run out, in time units; "
         "default 100ms. Source: own assumption.",
     )
     session: Annotated[Duration, Acts.DELAY, _WITH_SERVICES] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="Silence after which a ServiceMaster loses its lock in Nuwa and another may take over, in time "
         "units; default 6s. Source: as fuxi.session.",
     )
     startup_timeout: Annotated[Duration, Times(0.25, 0.5), _WITH_SERVICES] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         description="Partitions are first given out when all workers are there, or after this, in time units; default "
         "10s. Source: own assumption, the start of a worker.",
     )
     adopt_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; "
         "default 10s. Source: as fuxi.jobs.adopt_timeout.",
@@ -85,13 +87,13 @@ class ServiceConfig(StrictModel):
         "failed to start. Source: as fuxi.jobs.attempts.",
     )
     check_every: Annotated[Duration, Interval(), Acts.DELAY, _WITH_SERVICES] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a "
         "little above renew_every.",
     )
     settle: Annotated[Duration, Times(0.25, 0.5), _WITH_SERVICES] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         description="A partition that was split or moved is left alone for this long, in time units; default 15s. "
         "Source: own assumption: some reports of its new load must have come.",
     )
@@ -101,7 +103,7 @@ class ServiceConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _consistent(self) -> ServiceConfig:
+    def _check_lease(self) -> ServiceConfig:
         if self.lease < 2 * self.renew_every:
             raise ValueError("lease must be at least twice renew_every: one lost renewal would stop a worker")
         return self

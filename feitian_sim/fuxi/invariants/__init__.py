@@ -36,7 +36,7 @@ from feitian_sim.fuxi.invariants.worker_churn import WorkersAreReused
 from feitian_sim.fuxi.invariants.worker_stops import StoppedWorkersNeverStart
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Fuxi."""
     commits, chains, pieces = CommittedOnce(), CriticalPathBound(), PackageCompleteBeforeUse()
     gangs = GangsStartTogether()

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.fuxi.invariants.resources import Name, name_of, vector_of
+from feitian_sim.fuxi.invariants.resources import Name, name_of, parse_vector
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
@@ -182,7 +182,7 @@ class HealthyProcessesContinue(Invariant):
     def _on_probes_timed_out(self, now_ns: int, fact: trace_facts.ProbesTimedOut) -> None:
         """Accept a timeout only if Kuafu confirms that the probes were sent that long ago, and got no answer."""
         self.evaluated += 1
-        probes = [self._unanswered.get(number, ("", now_ns)) for number in vector_of(fact.probes)]
+        probes = [self._unanswered.get(number, ("", now_ns)) for number in parse_vector(fact.probes)]
         if any(address != fact.address for address, _ in probes):
             self.violate(now_ns, f"{fact.app} lost the process at {fact.address}, which had answered a probe")
         silent_ns = max((now_ns - sent_ns for _, sent_ns in probes), default=0)

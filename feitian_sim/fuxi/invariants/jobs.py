@@ -43,7 +43,7 @@ class ObservedJob:
         """Whether an instance is committed."""
         return instance in self.committed.get(task, ())
 
-    def first_open(self, task: int) -> int | None:
+    def find_uncommitted_dependency(self, task: int) -> int | None:
         """Return a task that ``task`` depends on and that is not fully committed yet, or None."""
         for before in self.after.get(task, ()):
             if len(self.committed.get(before, ())) < self.instances[before]:
@@ -140,7 +140,7 @@ class InputsFirst(Invariant):
         if fact.incarnation < job.incarnation or not job.after[fact.task]:
             return
         self.evaluated += 1
-        before = job.first_open(fact.task)
+        before = job.find_uncommitted_dependency(fact.task)
         if before is not None:
             text = f"instance {fact.instance} of {fact.app}, task {fact.task}, was given to a worker on {fact.machine}"
             self.violate(now_ns, f"{text} before task {before} was committed")
@@ -280,7 +280,7 @@ class JobsEnd(Invariant):
 
     @on("fuxi.load_account")
     def _on_load_account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
-        if now_ns < self._due_ns or self._recoverable.rejection_reason():
+        if now_ns < self._due_ns or self._recoverable.explain_rejection():
             return
         self.evaluated += 1
         for what in ("submitting", "running", "lost"):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.fuxi.invariants.resources import vector_of
+from feitian_sim.fuxi.invariants.resources import parse_vector
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi.trace_facts import Displaced
@@ -32,13 +32,13 @@ class LowestPriorityIsPreempted(Invariant):
         self.evaluated += 1
         if fact.unit == 0:
             self.violate(now_ns, f"the master of {fact.app} on {fact.machine} was preempted")
-        missing = list(vector_of(fact.vector))
+        missing = list(parse_vector(fact.vector))
         lower = []
         for entry in fact.spared.split():
             name, priority, count, vector = entry.rsplit(":", 3)
             if int(priority) < fact.priority and (fact.reason != "quota" or vector == fact.vector):
                 lower.append(f"{name} of priority {priority}")
-                missing = [left - int(count) * amount for left, amount in zip(missing, vector_of(vector), strict=True)]
+                missing = [left - int(count) * amount for left, amount in zip(missing, parse_vector(vector), strict=True)]
         if lower and max(missing) <= 0:
             text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.reason})"
             self.violate(now_ns, f"{text} in place of {', '.join(lower)}")
@@ -58,7 +58,7 @@ class PreemptionsAreNeeded(Invariant):
     def _on_displaced(self, now_ns: int, fact: Displaced) -> None:
         self.evaluated += 1
         for entry in fact.limits.split():
-            for freed, claimed, left in zip(*map(vector_of, entry.split(":")), strict=True):
+            for freed, claimed, left in zip(*map(parse_vector, entry.split(":")), strict=True):
                 if freed and claimed and left < freed:
                     return
         text = f"{fact.app}/{fact.unit} was preempted on {fact.machine} ({fact.reason})"

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.gangs import GANGS
-from feitian_sim.fuxi.invariants.resources import vector_of
+from feitian_sim.fuxi.invariants.resources import parse_vector
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi.trace_facts import MastersCounted, QueueChanged, UnitHolds, UnitRequests
@@ -26,17 +26,17 @@ class _Head:
     def __init__(self, request: UnitRequests, machines: str) -> None:
         self.name = f"{request.app}/{request.unit}"
         self.is_gang = request.is_gang
-        self.vector = vector_of(request.vector)
+        self.vector = parse_vector(request.vector)
         self.count = request.wanted if request.is_gang else 1
         entries = (entry.split(":") for entry in machines.split())
-        self._capacities = {name: vector_of(whole) for name, whole in entries if name not in request.avoid.split()}
+        self._capacities = {name: parse_vector(whole) for name, whole in entries if name not in request.avoid.split()}
 
     def count_slots(self, holds: Iterable[UnitHolds]) -> dict[str, int]:
         """Return how many of its processes fit on each machine beside ``holds``."""
         free = dict(self._capacities)
         for row in holds:
             if row.machine in free:
-                amounts = zip(free[row.machine], vector_of(row.vector), strict=True)
+                amounts = zip(free[row.machine], parse_vector(row.vector), strict=True)
                 free[row.machine] = tuple(left - row.count * amount for left, amount in amounts)
         return {
             machine: max(
@@ -57,7 +57,7 @@ class _Head:
 
     def is_overtaken_by(self, row: UnitHolds) -> bool:
         """Whether workers were granted that compete for all its resources. One that is no smaller passes by locality."""
-        pairs = [(amount, need) for amount, need in zip(vector_of(row.vector), self.vector, strict=True) if need]
+        pairs = [(amount, need) for amount, need in zip(parse_vector(row.vector), self.vector, strict=True) if need]
         is_smaller = self.is_gang or any(amount < need for amount, need in pairs)
         return bool(row.unit and row.granted and is_smaller and all(amount for amount, _ in pairs))
 
@@ -164,12 +164,12 @@ class MastersKeepTheirShare(Invariant):
 
     @on("fuxi.masters_counted")
     def _on_masters_counted(self, now_ns: int, fact: MastersCounted) -> None:
-        masters = {app: vector_of(vector) for app, _, vector in (entry.rpartition(":") for entry in fact.jobs.split())}
+        masters = {app: parse_vector(vector) for app, _, vector in (entry.rpartition(":") for entry in fact.jobs.split())}
         masters = {app: vector for app, vector in masters.items() if any(vector)}
         new = [app for app in fact.starting.split() if app in masters and (fact.epoch, app) not in self._admitted]
         self._admitted.update((fact.epoch, app) for app in masters)
         self.evaluated += len(new)
-        others, capacity, minimum = map(vector_of, (fact.others, fact.capacity, fact.minimum))
+        others, capacity, minimum = map(parse_vector, (fact.others, fact.capacity, fact.minimum))
         # Of several new jobs, any may have been the group's first.
         for app in new if len(new) < len(masters) or len(set(masters.values())) == 1 < len(new) else ():
             used = {

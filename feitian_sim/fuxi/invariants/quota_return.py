@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.fuxi.invariants.resources import vector_of
+from feitian_sim.fuxi.invariants.resources import parse_vector
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import trace_facts
@@ -69,11 +69,13 @@ class BorrowedQuotaIsReclaimed(Invariant):
 
     @on("fuxi.group_status")
     def _on_group_status(self, now_ns: int, fact: trace_facts.GroupStatus) -> None:
-        self._groups[fact.group] = _Group(vector_of(fact.stays), vector_of(fact.claimed), vector_of(fact.minimum))
+        self._groups[fact.group] = _Group(
+            parse_vector(fact.stays), parse_vector(fact.claimed), parse_vector(fact.minimum)
+        )
 
     @on("fuxi.machine_free")
     def _on_machine_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
-        self._coming[fact.machine] = vector_of(fact.coming)
+        self._coming[fact.machine] = parse_vector(fact.coming)
 
     @on("fuxi.group_holds")
     def _on_group_holds(self, now_ns: int, fact: trace_facts.GroupHolds) -> None:
@@ -83,7 +85,7 @@ class BorrowedQuotaIsReclaimed(Invariant):
     def _on_unit_waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
         if fact.gang > 1 or fact.held_by == "master-share":
             return
-        vector = vector_of(fact.vector)
+        vector = parse_vector(fact.vector)
         others = {name: group for name, group in self._groups.items() if name != fact.group and max(group.borrowed) > 0}
         room_is_made = fact.unclaimed <= 0
         if not self._preempts or not others or not (room_is_made or self._groups[fact.group].is_within_minimum(vector)):
@@ -105,7 +107,7 @@ class BorrowedQuotaIsReclaimed(Invariant):
         there = self._coming[machine]
         for name, holds in self._held.get(machine, {}).items():
             group = others.get(name)
-            lost = vector_of(holds.with_gangs)
+            lost = parse_vector(holds.with_gangs)
             if group is not None and any(more > back for more, back in zip(group.borrowed, lost, strict=True)):
-                there = tuple(have + back for have, back in zip(there, vector_of(holds.vector), strict=True))
+                there = tuple(have + back for have, back in zip(there, parse_vector(holds.vector), strict=True))
         return all(have >= need for have, need in zip(there, vector, strict=True))

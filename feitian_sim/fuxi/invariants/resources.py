@@ -32,7 +32,7 @@ def name_of(
     return fact.machine, fact.app, fact.unit, fact.worker
 
 
-def vector_of(text: str) -> tuple[int, ...]:
+def parse_vector(text: str) -> tuple[int, ...]:
     """Parse a fact's comma-separated integers, such as a resource vector or task numbers."""
     return tuple(map(int, text.split(","))) if text else ()
 
@@ -53,12 +53,12 @@ class NoOvercommit(Invariant):
 
     @on("fuxi.machine_offered")
     def _on_machine_offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
-        self._free.setdefault(fact.machine, list(vector_of(fact.vector)))
+        self._free.setdefault(fact.machine, list(parse_vector(fact.vector)))
 
     @on("fuxi.process_started")
     def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
-        vector = self._there[name_of(fact)] = vector_of(fact.vector)
+        vector = self._there[name_of(fact)] = parse_vector(fact.vector)
         free = self._free[fact.machine]
         for place, amount in enumerate(vector):
             free[place] -= amount
@@ -92,9 +92,9 @@ class QuotaIsKept(Invariant):
     @on("fuxi.group_charged")
     def _on_group_charged(self, now_ns: int, fact: trace_facts.GroupCharged) -> None:
         self.evaluated += 1
-        for place, maximum in enumerate(vector_of(fact.maximum)):
-            used = vector_of(fact.used)[place]
-            if vector_of(fact.vector)[place] and used > maximum:
+        for place, maximum in enumerate(parse_vector(fact.maximum)):
+            used = parse_vector(fact.used)[place]
+            if parse_vector(fact.vector)[place] and used > maximum:
                 text = f"{fact.app}/{fact.unit} was granted, and group {fact.group} uses {used} in dimension {place}"
                 self.violate(now_ns, f"{text}, of at most {maximum}")
 
@@ -206,7 +206,7 @@ class WorkConserving(Invariant):
 
     @on("fuxi.machine_free")
     def _on_machine_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
-        self._free[fact.machine] = vector_of(fact.vector)
+        self._free[fact.machine] = parse_vector(fact.vector)
 
     @on("fuxi.unit_waits")
     def _on_unit_waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
@@ -214,7 +214,7 @@ class WorkConserving(Invariant):
         if 0 <= fact.room < missing or fact.held_by:
             return
         self.evaluated += 1
-        needs, avoided = vector_of(fact.vector), dict.fromkeys(fact.avoid.split())
+        needs, avoided = parse_vector(fact.vector), dict.fromkeys(fact.avoid.split())
         for machine, free in self._free.items():
             if machine not in avoided:
                 missing -= max(0, min(left // need for need, left in zip(needs, free, strict=True) if need))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.jobs import JOBS
-from feitian_sim.fuxi.invariants.resources import vector_of
+from feitian_sim.fuxi.invariants.resources import parse_vector
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
@@ -38,25 +38,25 @@ class JobTimes:
         self.numbers: dict[str, int] = {}
         self._ends_ns: dict[int, int] = {}
 
-    def starts_ns(self, task: int) -> int:
+    def compute_earliest_start_ns(self, task: int) -> int:
         """The earliest time after the job's start at which an instance of a task can start computing."""
-        return max(map(self.ends_ns, self.tasks[task].after), default=0)
+        return max(map(self.compute_earliest_end_ns, self.tasks[task].after), default=0)
 
-    def ends_ns(self, task: int) -> int:
+    def compute_earliest_end_ns(self, task: int) -> int:
         """The earliest time after the start of the job at which a task can be complete."""
         known = self._ends_ns.get(task)
         if known is None:
-            of = self.tasks[task]
-            own_ns = self.starts_ns(task) + max(of.times_ns.values(), default=0)
-            known = self._ends_ns[task] = max(own_ns, *map(self.ends_ns, of.along), 0)
+            task_times = self.tasks[task]
+            own_ns = self.compute_earliest_start_ns(task) + max(task_times.times_ns.values(), default=0)
+            known = self._ends_ns[task] = max(own_ns, *map(self.compute_earliest_end_ns, task_times.along), 0)
         return known
 
     @property
     def critical_ns(self) -> int:
         """Length of the critical path."""
-        return max(map(self.ends_ns, self.tasks), default=0)
+        return max(map(self.compute_earliest_end_ns, self.tasks), default=0)
 
-    def work(self) -> tuple[int, ...]:
+    def sum_work(self) -> tuple[int, ...]:
         """Return resources times compute time, summed over all task instances, for each resource type."""
         parts = [[amount * sum(task.times_ns.values()) for amount in task.vector] for task in self.tasks.values()]
         return tuple(map(sum, zip(*parts, strict=True)))
@@ -81,7 +81,9 @@ class CriticalPathBound(Invariant):
         job = self.jobs.setdefault(fact.app, JobTimes(now_ns))
         if fact.number not in job.tasks:
             job.numbers[fact.task] = fact.number
-            job.tasks[fact.number] = TaskTimes(vector_of(fact.vector), vector_of(fact.after), vector_of(fact.along))
+            job.tasks[fact.number] = TaskTimes(
+                parse_vector(fact.vector), parse_vector(fact.after), parse_vector(fact.along)
+            )
 
     @on("fuxi.instance_drawn")
     def _on_instance_drawn(self, now_ns: int, fact: job_facts.InstanceDrawn) -> None:
@@ -100,7 +102,7 @@ class CriticalPathBound(Invariant):
             return
         self.evaluated += 1
         task = job.numbers[fact.task]
-        min_ns = job.starts_ns(task) + job.tasks[task].times_ns[fact.instance]
+        min_ns = job.compute_earliest_start_ns(task) + job.tasks[task].times_ns[fact.instance]
         text = f"instance {fact.instance} of {fact.app}/{fact.task} was done"
         self._evaluate(now_ns, text, now_ns - job.since_ns, min_ns)
 
@@ -147,7 +149,7 @@ class CapacityBound(Invariant):
 
     @on("fuxi.machine_offered")
     def _on_machine_offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
-        self._capacity[fact.machine] = vector_of(fact.vector)
+        self._capacity[fact.machine] = parse_vector(fact.vector)
 
     @on("fuxi.task_planned")
     def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
@@ -170,7 +172,7 @@ class CapacityBound(Invariant):
             return
         del self._open[fact.job]
         self._over_already[fact.job] = None
-        self._ended.append((job.since_ns, job.work()))
+        self._ended.append((job.since_ns, job.sum_work()))
         self.evaluated += 1
         self._evaluate(now_ns, sorted(self._ended, reverse=True))
 

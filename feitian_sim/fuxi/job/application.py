@@ -49,7 +49,7 @@ class JobApplication:
         self.cell.checkpoints.pop(fact.app, None)
         self.cell.histories.pop(fact.app, None)
 
-    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
+    def explain_rejection(self, description: Any, config: FuxiConfig) -> str:
         """The reason why a job cannot run in this cell; empty if it can."""
         try:
             plan = self._build_plan(description, config)

@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.facts import InstanceAbandoned, InstanceEnded, InstanceOpen
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 
 #: The columns that all three facts have.
 _COMMON = ("job", "task", "instance", "attempt", "machine", "started_s", "backup", "count")
@@ -39,7 +39,7 @@ def read_attempts(tables: Tables) -> dict[str, Column]:
     that still runs at the end of the run.
     """
     parts: list[Mapping[str, Column]] = []
-    if ended := rows(tables.columns(InstanceEnded.kind), is_repeat=False):
+    if ended := select_rows(tables.columns(InstanceEnded.kind), is_repeat=False):
         parts.append({**ended, "ended_s": ended["time_s"]})
     if abandoned := tables.columns(InstanceAbandoned.kind):
         parts.append({**abandoned, "ok": np.zeros_like(abandoned["backup"])})

@@ -29,7 +29,7 @@ class Content(Protocol):
         """The size of the content when it is stored or sent."""
         ...
 
-    def part(self, pattern: Pattern, number: int, parts: int) -> Content:
+    def select_part(self, pattern: Pattern, number: int, parts: int) -> Content:
         """Return part ``number`` of ``parts``, for one of several readers.
 
         In a shuffle, a given key has the same part number in every output. Otherwise the parts are consecutive ranges.

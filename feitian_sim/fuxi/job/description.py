@@ -16,7 +16,7 @@ from pydantic import BeforeValidator, Field, field_validator, model_validator
 
 from feitian_sim.fuxi.job.graph import describe_cycle
 from feitian_sim.fuxi.job.program import Reference, is_reference
-from feitian_sim.fuxi.resources import ONE_GPU, gpus_requested
+from feitian_sim.fuxi.resources import ONE_GPU, build_gpu_request
 from feitian_sim.kernel import (
     Bandwidth,
     Duration,
@@ -25,7 +25,7 @@ from feitian_sim.kernel import (
     Size,
     SizeDistribution,
     StrictModel,
-    written,
+    mark_as_text,
 )
 from feitian_sim.kernel.settings.knobs import IfDefault
 from feitian_sim.kernel.settings.marks import Acts
@@ -58,9 +58,11 @@ class ResourceConfig(StrictModel):
         description="Cores; default 0.5 for a task of a job. Source: Fuxi, VLDB 2014, sec. 5.2.",
     )
     memory: Size = Field(
-        default=written("2GiB"), gt=0, description="Memory; default 2GiB. Source: Fuxi, VLDB 2014, sec. 5.2."
+        default=mark_as_text("2GiB"), gt=0, description="Memory; default 2GiB. Source: Fuxi, VLDB 2014, sec. 5.2."
     )
-    storage: Size = Field(default=written("0B"), description="Local storage; default none. Source: none is measured.")
+    storage: Size = Field(
+        default=mark_as_text("0B"), description="Local storage; default none. Source: none is measured."
+    )
     virtual: Mapping[str, Annotated[int, Field(ge=0)]] = Field(
         default_factory=dict,
         description="Virtual resources by name (count); default none. Source: the platform's design.",
@@ -88,11 +90,11 @@ class ResourceConfig(StrictModel):
             raise ValueError("gpu_model needs gpu: how many, or which share of one")
         return self
 
-    def amounts(self) -> dict[str, int]:
+    def compute_amounts(self) -> dict[str, int]:
         """Return the resource amounts by name, in the units of resource vectors."""
         physical = {"cpu": max(1, round(self.cpu * 1000)), "memory": self.memory, "storage": self.storage}
         models = (self.gpu_model,) if isinstance(self.gpu_model, str) else self.gpu_model or ()
-        gpus = gpus_requested(0 if self.gpu is None else max(1, round(self.gpu * ONE_GPU)), models)
+        gpus = build_gpu_request(0 if self.gpu is None else max(1, round(self.gpu * ONE_GPU)), models)
         return {**physical, **self.virtual, **gpus}
 
 
@@ -175,7 +177,7 @@ class OutputConfig(StrictModel):
         "local. Source: MapReduce, OSDI 2004, sec. 3.1.",
     )
     bytes: SizeDistribution = Field(
-        default=written("0B"), description="Bytes beside the share; default 0B. Source: to be measured of the job."
+        default=mark_as_text("0B"), description="Bytes beside the share; default 0B. Source: to be measured of the job."
     )
     ratio: float = Field(
         default=0.0, ge=0, description="Bytes for each byte read (ratio); default 0. Source: to be measured of the job."
@@ -203,7 +205,7 @@ class SortConfig(StrictModel):
         "mapreduce.task.io.sort.factor.",
     )
     read: Size = Field(
-        default=written("128KiB"),
+        default=mark_as_text("128KiB"),
         gt=0,
         description="Bytes of one run that a merge reads before the disk's head moves to the next run; default 128KiB. "
         "Source: Linux, read_ahead_kb.",
@@ -239,7 +241,7 @@ class TaskConfig(StrictModel):
     )
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")
     time: Annotated[DurationDistribution, Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Compute time of an instance besides per-byte time, in time units; default 0s. Source: to be "
         "measured.",
     )
@@ -280,12 +282,12 @@ class TaskConfig(StrictModel):
         "starts from the beginning. Source: Young, CACM 1974.",
     )
     checkpoint_cost: Annotated[Duration, IfDefault("1ms", "3ms"), Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How long an instance pauses to write a checkpoint, in time units; default 0s. Source: to be "
         "measured of the job.",
     )
     restore_cost: Annotated[Duration, IfDefault("1ms", "20ms"), Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How long an instance takes to load a checkpoint once its worker has started, in time units; default "
         "0s. Source: to be measured of the job.",
     )
@@ -306,7 +308,7 @@ class TaskConfig(StrictModel):
         "design.",
     )
     normal_runtime: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="An instance that has run no longer than this gets no backup instance, in time units; default 0s. "
         "Source: Fuxi, VLDB 2014, sec. 4.3.2, set by the user.",
     )

@@ -20,7 +20,7 @@ import numpy.typing as npt
 
 from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel import Simulation, Timer
-from feitian_sim.kernel.portable_math import FloatArray, plain_sum
+from feitian_sim.kernel.portable_math import FloatArray, sum_sequentially
 
 #: Longer queues are cut to this length, at which a disk is neither idle nor gets any slower.
 _MAX_QUEUE = 64
@@ -62,11 +62,11 @@ def compute_busiest_speed(
         # Unlike np.sum, np.cumsum adds in the same order on every processor.
         totals = 1.0 + np.cumsum(odds, axis=1)[:, -1]
         mean_lengths = np.cumsum(odds * lengths, axis=1)[:, -1] / totals
-        if plain_sum((mean_lengths * disks).tolist()) < fetches:
+        if sum_sequentially((mean_lengths * disks).tolist()) < fetches:
             low = load
         else:
             high = load
-    return plain_sum((odds[-1] / totals[-1] / slowdowns).tolist())
+    return sum_sequentially((odds[-1] / totals[-1] / slowdowns).tolist())
 
 
 @dataclass(eq=False, slots=True)
@@ -143,7 +143,7 @@ class DiskQueues:
             work.duration_ns = work.total_ns / (disks_per_fetch * readers.fetches)
         left_ns = {readers: int(readers.left_share * work.duration_ns) for readers, work in self._work.items()}
         first = min(left_ns, key=left_ns.__getitem__)
-        self._timer = self._sim.timer(left_ns[first], self._end, first)
+        self._timer = self._sim.start_timer(left_ns[first], self._end, first)
 
     def _end(self, readers: Readers) -> None:
         self._timer = None
@@ -163,12 +163,12 @@ class DiskQueues:
         disk_ns: FloatArray = np.concatenate([(per_disk + 1) * output_ns, per_disk * output_ns]) * (disks > 0)
         busiest = int(disk_ns.argmax())
         levels = np.rint(_LEVELS * disk_ns / disk_ns[busiest]).astype(np.int64)
-        bytes_ratio = plain_sum(readers.bytes_ratio * readers.fetches for readers in self._work) / fetches
+        bytes_ratio = sum_sequentially(readers.bytes_ratio * readers.fetches for readers in self._work) / fetches
         speed = compute_busiest_speed(
             tuple(np.bincount(np.repeat(levels, disks)).tolist()),
             fetches=fetches,
             consumers=sum(readers.consumers for readers in self._work),
-            stream_weight=plain_sum(readers.streams for readers in self._work) / fetches,
+            stream_weight=sum_sequentially(readers.streams for readers in self._work) / fetches,
             seek_ns=self._seeks_ns[busiest % len(outputs)],
             # Rounded, so that the cache finds it again.
             bytes_ratio=round(bytes_ratio, 2),

@@ -134,7 +134,7 @@ def _draw_sizes(task: TaskPlan, input_bytes: Ints, draws: Stream) -> tuple[Ints,
 
 def _draw_amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: Stream) -> Ints:
     if isinstance(amount, Distribution):
-        return amount.samples(draws, count)
+        return amount.draw_samples(draws, count)
     if isinstance(amount, tuple):
         return np.array(amount, dtype=np.int64)
     return np.full(count, amount, dtype=np.int64)

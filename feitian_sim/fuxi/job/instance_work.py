@@ -266,7 +266,9 @@ class _Run:
         outputs = self._work.task.shuffles.outputs
         places = zip(offer.machines.tolist(), offer.instances.tolist(), strict=True)
         found = [outputs.find_content(offer.app, machine, offer.task, instance) for machine, instance in places]
-        return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
+        return [
+            None if content is None else content.select_part(read.pattern, read.number, read.parts) for content in found
+        ]
 
     def _pull_offer(self, offer: Offer, on_pulled: Callable[[tuple[int, ...]], object]) -> None:
         """Fetch this instance's part of each upstream output."""

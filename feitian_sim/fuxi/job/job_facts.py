@@ -37,7 +37,7 @@ from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.phase_log import Phase, PhaseLog
 from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
-from feitian_sim.fuxi.trace_facts import amounts_of
+from feitian_sim.fuxi.trace_facts import format_amounts
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.reads.locality import ReadLocality
@@ -110,7 +110,7 @@ class JobRecorder:
             after = ",".join(str(edge.source) for edge in edges if not edge.stream)
             along = ",".join(str(edge.source) for edge in edges if edge.stream and edge.pattern != "none")
             known = (task.number, task.plan.name, task.table.count, after, any(edge.stream for edge in edges), along)
-            vector = amounts_of(task.plan.vector)
+            vector = format_amounts(task.plan.vector)
             self._sim.emit(TaskPlanned(self._app, self._core.attempt, *known, vector, task.plan.is_gang))
 
     def _emit_draws(self) -> None:

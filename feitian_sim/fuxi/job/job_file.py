@@ -48,7 +48,7 @@ def parse_job(data: Any, source: str = "job") -> JobDescription:
         raise ScenarioError(f"{source}: a job is of kind {', '.join(_SHAPES)}, not {kind!r}")
     try:
         made: Any = shape.model_validate(data)
-        job: JobDescription = made if isinstance(made, JobDescription) else made.job()
+        job: JobDescription = made if isinstance(made, JobDescription) else made.build_job()
     except ValidationError as error:
         lines = [_format_error(data, found["loc"], found["msg"], source) for found in error.errors()]
         raise ScenarioError("\n".join(lines)) from None

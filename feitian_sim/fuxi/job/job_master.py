@@ -619,7 +619,7 @@ class JobMaster:
         """Return the job's remaining work, for the fairness policy."""
         tables = [task.table for task in self.tasks]
         sizes = zip(tables, self._means_ns, strict=True)
-        return self.plan.progress([(table.count, table.count - table.done, mean_ns) for table, mean_ns in sizes])
+        return self.plan.build_progress([(table.count, table.count - table.done, mean_ns) for table, mean_ns in sizes])
 
     @cached_property
     def _means_ns(self) -> list[float]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from feitian_sim.fuxi.job.shuffle import Offer
-from feitian_sim.fuxi.messages import per_item
+from feitian_sim.fuxi.messages import compute_message_bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class ListOutputs:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.gone), 8) + self.have.bit_length() // 8
+        return compute_message_bytes(128, len(self.gone), 8) + self.have.bit_length() // 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,4 +47,4 @@ class OutputList:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.offer.sum_by_machine()), 16)
+        return compute_message_bytes(128, len(self.offer.sum_by_machine()), 16)

@@ -207,7 +207,7 @@ class JobServer(AppMasterServer):
         self._record.record_effects(effects)
         if effects.committed:
             for number in dict.fromkeys(piece[0] for piece in effects.committed):
-                self._sim.starts(f"{self._app} committed outputs of task {number}")
+                self._sim.note_condition_start(f"{self._app} committed outputs of task {number}")
         for machine in dict.fromkeys(effects.polls) if effects.polls else ():
             self.calls.poll(
                 self._get_machine_name(machine), lambda reply: self.update_core("record_progress", reply.workers)
@@ -289,7 +289,7 @@ class JobServer(AppMasterServer):
         if due_ns == now_ns:
             self._save()
         else:
-            self._save_timer = self._owner.timer(due_ns - now_ns, self._save)
+            self._save_timer = self._owner.start_timer(due_ns - now_ns, self._save)
 
     def _save(self) -> None:
         core = self.core

@@ -43,7 +43,7 @@ class MapReduceConfig(StrictModel):
         "MapReduce, OSDI 2004, fig. 3, shuffles while maps run.",
     )
 
-    def job(self) -> JobDescription:
+    def build_job(self) -> JobDescription:
         """The job as a graph of tasks."""
         edges = {"map": {"mode": "stream" if self.streaming else "barrier"}}
         tasks = {"map": self.map, "reduce": self.reduce.model_copy(update={"after": _parse_edges(edges)})}
@@ -67,7 +67,7 @@ class MapReduceMergeConfig(StrictModel):
     right_reduce: _Task = Field(description="Reduce task of the second lineage.")
     merge: _Task = Field(description="Joins the outputs of both reduce tasks.")
 
-    def job(self) -> JobDescription:
+    def build_job(self) -> JobDescription:
         """The job as a graph of tasks."""
         tasks: dict[str, TaskConfig] = {}
         for side, maps, reduces in (

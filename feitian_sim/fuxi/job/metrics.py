@@ -17,7 +17,16 @@ import numpy as np
 from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
 from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.hardware.metrics import JOULES_PER_KWH
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Durations,
+    Measured,
+    Metric,
+    Tables,
+    compute_ratio,
+    select_rows,
+)
 
 _JOB, _OPEN, _DECISIONS, _PHASES = "fuxi.job_ended", "fuxi.job_open", "fuxi.job_decisions", "fuxi.task_phases"
 _ENDED, _SUBMITTED, _STARTED = "fuxi.app_ended", "fuxi.app_submitted", "fuxi.app_started"
@@ -32,17 +41,19 @@ _SHORT_JOB_S = 10.0
 
 def _read_acceptances(tables: Tables) -> dict[str, float]:
     """Return the time at which a FuxiMaster accepted each job, by name; applications of other kinds are left out."""
-    jobs = rows(tables.columns(_SUBMITTED), app_kind="job")
+    jobs = select_rows(tables.columns(_SUBMITTED), app_kind="job")
     return dict(zip(jobs["app"].tolist(), jobs["time_s"].tolist(), strict=True)) if jobs else {}
 
 
 def read_submissions(tables: Tables) -> dict[str, float]:
     """Return the time in seconds at which its client first submitted each job, by name. Rejected jobs are left out."""
     sent_s: dict[str, float] = {}
-    for job, time_s in zip(tables.column(_SENT, "job").tolist(), tables.column(_SENT, "time_s").tolist(), strict=True):
+    for job, time_s in zip(
+        tables.read_column(_SENT, "job").tolist(), tables.read_column(_SENT, "time_s").tolist(), strict=True
+    ):
         sent_s.setdefault(job, time_s)
     # A FuxiMaster may die after it has stored a job, and before it reports that.
-    ended = {job: sent_s[job] for job in tables.column(_ENDED, "app").tolist() if job in sent_s}
+    ended = {job: sent_s[job] for job in tables.read_column(_ENDED, "app").tolist() if job in sent_s}
     known_s = {**_read_acceptances(tables), **_list_outstanding(tables), **ended}
     return {job: sent_s.get(job, time_s) for job, time_s in known_s.items()}
 
@@ -50,14 +61,14 @@ def read_submissions(tables: Tables) -> dict[str, float]:
 def measure_completions(tables: Tables) -> dict[str, float]:
     """Return the seconds from submission to end of each job that succeeded after the warm-up, by name."""
     submitted_s = read_submissions(tables)
-    ended = rows(tables.settled(_ENDED), ok=True, app=tuple(submitted_s))
+    ended = select_rows(tables.select_after_warmup(_ENDED), ok=True, app=tuple(submitted_s))
     ends = zip(ended["app"].tolist(), ended["time_s"].tolist(), strict=True) if ended else ()
     return {job: end_s - submitted_s[job] for job, end_s in ends}
 
 
 def _select_ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, Column]:
-    columns = tables.settled(_ENDED) if settled else tables.columns(_ENDED)
-    return rows(columns, ok=ok, app=tuple(read_submissions(tables)))
+    columns = tables.select_after_warmup(_ENDED) if settled else tables.columns(_ENDED)
+    return select_rows(columns, ok=ok, app=tuple(read_submissions(tables)))
 
 
 def list_failure_reasons(tables: Tables) -> list[str]:
@@ -67,16 +78,16 @@ def list_failure_reasons(tables: Tables) -> list[str]:
 
 def list_open_jobs(tables: Tables) -> dict[str, float]:
     """Return the submission time of each unfinished job, including jobs that no FuxiMaster has answered."""
-    ended = dict.fromkeys(tables.column(_ENDED, "app").tolist())
+    ended = dict.fromkeys(tables.read_column(_ENDED, "app").tolist())
     return {job: since_s for job, since_s in read_submissions(tables).items() if job not in ended}
 
 
 def _list_outstanding(tables: Tables, *, steady: bool = False) -> dict[str, float]:
     """Return the start times of the load generators' outstanding jobs; ``steady`` skips loads that have ended."""
-    jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
+    jobs = select_rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     if not jobs:
         return {}
-    over = ["", *tables.column("run.load_complete", "load").tolist()] if steady else []
+    over = ["", *tables.read_column("run.load_complete", "load").tolist()] if steady else []
     found = zip(jobs["what"].tolist(), jobs["start_s"].tolist(), jobs["load"].tolist(), strict=True)
     return {job: since_s for job, since_s, load in found if load not in over}
 
@@ -93,7 +104,7 @@ def _add_open_jobs(tables: Tables, ended: Column | None, so_far: Mapping[str, fl
     steady = _list_outstanding(tables, steady=True) if len(known) else {}
     recurs = np.array([job in steady for job in so_far], dtype=bool)
     lasted = np.array(list(so_far.values()), dtype=np.float64)
-    jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
+    jobs = select_rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     closed = jobs["what"][tables.are_closed(jobs["load"])].tolist() if jobs else []
     closed_count = sum(job in steady and job in so_far for job in closed)
     return Durations(known, lasted[~recurs], lasted[recurs], closed_count=closed_count)
@@ -153,7 +164,7 @@ def measure_busy_span_s(tables: Tables) -> float | None:
     if not accepted or len(accepted) < tables.count(_SUBMITTED):
         # Services run until the end.
         return tables.duration_s - tables.warmup_s if tables.count(_SUBMITTED) else None
-    end_s = tables.duration_s if list_open_jobs(tables) else float(np.max(tables.column(_ENDED, "time_s")))
+    end_s = tables.duration_s if list_open_jobs(tables) else float(np.max(tables.read_column(_ENDED, "time_s")))
     return max(0.0, end_s - max(tables.warmup_s, min(read_submissions(tables).values())))
 
 
@@ -163,7 +174,7 @@ def _measure_makespan(tables: Tables) -> Measured:
         return None
     if list_open_jobs(tables):
         return AtLeast(tables.duration_s - min(since.values()))
-    return float(np.max(rows(tables.columns(_ENDED), app=tuple(since))["time_s"])) - min(since.values())
+    return float(np.max(select_rows(tables.columns(_ENDED), app=tuple(since))["time_s"])) - min(since.values())
 
 
 def _measure_energy(tables: Tables) -> Measured:
@@ -178,7 +189,7 @@ def _measure_energy(tables: Tables) -> Measured:
 
 def _measure_master_starts(tables: Tables) -> Durations | None:
     # After a failover the FuxiMaster may find a JobMaster whose start it has not seen.
-    return _measure_time_until(tables, _STARTED, "app", tables.column("fuxi.job_started", "job").tolist())
+    return _measure_time_until(tables, _STARTED, "app", tables.read_column("fuxi.job_started", "job").tolist())
 
 
 def _measure_time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] = ()) -> Durations | None:
@@ -195,8 +206,12 @@ def _measure_time_until(tables: Tables, kind: str, name: str, also_past: Iterabl
 
 def _list_totals(tables: Tables, *, with_open: bool = True) -> list[Mapping[str, Column]]:
     """Return the totals of all JobMasters of the jobs that ended after the warm-up, and optionally of the open jobs."""
-    last = [columns for columns in (tables.settled(_JOB), tables.columns(_OPEN) if with_open else {}) if columns]
-    earlier = rows(tables.columns(_INTERRUPTED), job=tuple(job for columns in last for job in columns["job"].tolist()))
+    last = [
+        columns for columns in (tables.select_after_warmup(_JOB), tables.columns(_OPEN) if with_open else {}) if columns
+    ]
+    earlier = select_rows(
+        tables.columns(_INTERRUPTED), job=tuple(job for columns in last for job in columns["job"].tolist())
+    )
     return [*last, earlier] if earlier else last
 
 
@@ -207,7 +222,7 @@ def _make_weighted_mean(column: str, weight: str, *, with_open: bool = True) -> 
         found = _list_totals(tables, with_open=with_open)
         total = sum(float(np.sum(columns[weight])) for columns in found)
         summed = sum(float(np.sum(columns[column] * columns[weight])) for columns in found)
-        return ratio(summed, total)
+        return compute_ratio(summed, total)
 
     return measure_mean
 
@@ -241,9 +256,11 @@ def _measure_overhead(tables: Tables) -> Measured:
 
 def _measure_decision_time(tables: Tables) -> Measured:
     earlier_s: defaultdict[str, float] = defaultdict(float)
-    for job, time_s in zip(tables.column(_INTERRUPTED, "job"), tables.column(_INTERRUPTED, "deciding_s"), strict=True):
+    for job, time_s in zip(
+        tables.read_column(_INTERRUPTED, "job"), tables.read_column(_INTERRUPTED, "deciding_s"), strict=True
+    ):
         earlier_s[job] += time_s
-    ended = tables.settled(_DECISIONS)
+    ended = tables.select_after_warmup(_DECISIONS)
     ended_s = ended["deciding_s"] + [earlier_s[job] for job in ended["job"]] if ended else None
     so_far = {job: time_s + earlier_s[job] for job, time_s in tables.lookup(_OPEN, "job", "deciding_s").items()}
     return _add_open_jobs(tables, ended_s, so_far)
@@ -286,16 +303,16 @@ def _measure_locality(columns: tuple[str, ...], tables: Tables) -> Measured:
     if early:
         is_counted &= [job not in early for job in attempts["job"].tolist()]
     counts = {place: int(np.sum(attempts[place], where=is_counted)) for place in places}
-    return ratio(sum(counts[place] for place in columns), sum(counts.values()))
+    return compute_ratio(sum(counts[place] for place in columns), sum(counts.values()))
 
 
 def _measure_phase(column: str, tables: Tables) -> Measured:
     """Return the fraction of the tasks' elapsed time that went to one phase."""
-    columns = tables.settled(_PHASES)
+    columns = tables.select_after_warmup(_PHASES)
     if not columns:
         return None
     total = float(sum(np.sum(columns[f"{phase}_s"]) for phase in _PARTS))
-    return ratio(float(np.sum(columns[column])), total)
+    return compute_ratio(float(np.sum(columns[column])), total)
 
 
 def _count_scheduled(tables: Tables) -> float | None:

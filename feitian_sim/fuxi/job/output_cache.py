@@ -34,7 +34,7 @@ class Misses(NamedTuple):
 
     def count_wasted_moves(self, disk: DiskConfig) -> float:
         """Return the time that ``wasted_bytes`` take of a hard disk, in positionings; 0 for a solid-state disk."""
-        positioning_bytes = disk.positioning_bytes(1)
+        positioning_bytes = disk.compute_positioning_bytes(1)
         return self.wasted_bytes / positioning_bytes if positioning_bytes else 0.0
 
 

@@ -43,7 +43,7 @@ class PendingInstances:
         self._waits.update(dict.fromkeys(new))
         self._order.extend(new)
         for instance in new if self._uses_places else ():
-            self._line_up(instance, first=False)
+            self._enqueue_by_locality(instance, first=False)
 
     def put_back(self, instance: int) -> None:
         """Requeue an instance at the front, because a consumer may already be waiting for its output."""
@@ -51,9 +51,9 @@ class PendingInstances:
             self._waits[instance] = None
             self._order.appendleft(instance)
             if self._uses_places:
-                self._line_up(instance, first=True)
+                self._enqueue_by_locality(instance, first=True)
 
-    def _line_up(self, instance: int, *, first: bool) -> None:
+    def _enqueue_by_locality(self, instance: int, *, first: bool) -> None:
         """Add an instance to the queues of the machines and racks that hold its input."""
         racks: dict[int, None] = {}
         for machine in self.get_input_machines(instance):

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.progress import JobProgress, TaskProgress
 from feitian_sim.fuxi.resources import Dimensions, Vector, fits
 from feitian_sim.kernel import SECOND, Distribution, ScenarioError, record
 from feitian_sim.kernel.distributions import Constant
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 
 @record
@@ -136,7 +136,7 @@ class JobPlan:
             ends_ns.append(duration_ns + max([ends_ns[edge.source] for edge in task.edges], default=0))
         return max(ends_ns)
 
-    def progress(self, sizes: Sequence[tuple[int, int, float]] | None = None) -> JobProgress:
+    def build_progress(self, sizes: Sequence[tuple[int, int, float]] | None = None) -> JobProgress:
         """Describe the job to a fairness policy.
 
         ``sizes`` has each task's instances, those without a result, and their mean time in ns; by default as planned.
@@ -231,7 +231,7 @@ def _plan_task(
         split_bytes=(task.input.split or 0) if task.input is not None else 0,
         input_bytes=(task.input.bytes or 0) if task.input is not None else 0,
         time_ns=tuple(task.times) or task.time,
-        rate_bytes_per_s=int(bytes_per_s(task.rate)) if task.rate is not None else 0,
+        rate_bytes_per_s=int(convert_to_bytes_per_s(task.rate)) if task.rate is not None else 0,
         output_bytes=int(output.bytes.value) if isinstance(output.bytes, Constant) else output.bytes,
         output_ratio=output.ratio,
         output_path=_find_output_path(job, name),
@@ -267,7 +267,7 @@ def _plan_sort(task: TaskConfig) -> ExternalSort | None:
 
 def _build_vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector], where: str) -> Vector:
     try:
-        vector = dimensions.vector(task.resources.amounts())
+        vector = dimensions.build_vector(task.resources.compute_amounts())
     except KeyError as error:
         raise ScenarioError(
             f"{where}: there is no resource {error.args[0]!r} in this cell ({', '.join(dimensions.names)})"

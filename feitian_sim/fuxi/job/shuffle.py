@@ -43,8 +43,8 @@ from feitian_sim.hardware.disk.disk import HEAD_LINK, READ_LINK, Disk
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown, weigh_stream
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.kernel import SECOND, Owner, noop
-from feitian_sim.kernel.portable_math import FloatArray, plain_sum
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.portable_math import FloatArray, sum_sequentially
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 Ints = npt.NDArray[np.int64]
 #: Callback that receives the machines whose outputs could not be fetched.
@@ -289,7 +289,7 @@ class _Pull:
             self._fetch(source, reads)
         else:
             # One round trip to the producer's machine, which replies that the output is missing.
-            round_trip_ns = 2 * network.message_latency_ns(self._machine, source, _REQUEST_BYTES)
+            round_trip_ns = 2 * network.compute_message_latency_ns(self._machine, source, _REQUEST_BYTES)
             self._owner.call_later(round_trip_ns, self._on_fetch_ended, source.index)
 
     def _plan_reads(self, index: int, size_bytes: int) -> list[_Read]:
@@ -404,7 +404,8 @@ class _Batch:
         self.moves: dict[int, float] = {}
         #: By consumers' machine: the bytes from other machines.
         self.machines: Counter[int] = Counter()
-        #: When the single disks and NICs can have served it, in the shape of ``Bundles._rates``; 0 where it needs none.
+        #: When the single disks and NICs can have served it, in the shape of ``Bundles._measure_rates``; 0 where it needs
+        #: none.
         self.due_ns = np.zeros((3, 0), dtype=np.int64)
         #: The time that it takes of them at their full speed, in the same shape.
         self.work_ns = np.zeros((3, 0))
@@ -435,9 +436,9 @@ class Bundles:
         self._seek_ns = [min((disk.seek * disk.half_duplex for disk in rack), default=0) for rack in models]
         self._stream_seek_ns = [min((disk.stream_seek_ns for disk in rack), default=0) for rack in models]
         # Shape (3, machines), for one disk, the NIC outwards and the NIC inwards: bytes per second, and when it is free.
-        nics = [bytes_per_s(machine.config.nic) for machine in datacenter.machines]
+        nics = [convert_to_bytes_per_s(machine.config.nic) for machine in datacenter.machines]
         disks = [
-            max((bytes_per_s(disk.config.read_bandwidth) for disk in machine.disks), default=np.inf)
+            max((convert_to_bytes_per_s(disk.config.read_bandwidth) for disk in machine.disks), default=np.inf)
             for machine in datacenter.machines
         ]
         self._rates = np.array([disks, nics, nics])
@@ -526,11 +527,11 @@ class Bundles:
         link_bytes: Counter[int] = Counter()
         for source, size_bytes in batch.total_bytes.items():
             if disk_bps := self._disk_bps[source]:
-                disks_ns += batch.disk_bytes[source] * SECOND / bytes_per_s(disk_bps)
+                disks_ns += batch.disk_bytes[source] * SECOND / convert_to_bytes_per_s(disk_bps)
                 disks_ns += batch.moves.get(source, 0) * self._seek_ns[source]
-            for link in network.topology.between_racks(source, rack, source):
+            for link in network.topology.route_between_racks(source, rack, source):
                 link_bytes[link] += size_bytes
-        times_s = [size_bytes / network.links.nominal_bytes_per_s(link) for link, size_bytes in link_bytes.items()]
+        times_s = [size_bytes / network.links.get_nominal_bytes_per_s(link) for link, size_bytes in link_bytes.items()]
         times_s += [size_bytes / self._rates.item(2, machine) for machine, size_bytes in batch.machines.items()]
         return max(max(times_s) * SECOND, disks_ns / (len(batch.callbacks) * self._config.fetches))
 
@@ -582,7 +583,7 @@ class Bundles:
             weight = transfers * size_bytes / total_bytes
             batch.left += 1
             self._send(batch, source, target, size_bytes, weight=weight, cap_bps=int(min(caps_bps)), is_cached=is_cached)
-        self._position(batch, source, transfers * batch.disk_bytes[source] / total_bytes)
+        self._simulate_seeks(batch, source, transfers * batch.disk_bytes[source] / total_bytes)
 
     def _resize_links(self, batch: _Batch) -> Ints:
         """Add a batch's machines and disks to the aggregate links; return how many outputs each machine serves."""
@@ -652,7 +653,10 @@ class Bundles:
         disks = [
             max((disk.slow_factor for disk in machine.disks if not disk.failed), default=1.0) for machine in machines
         ]
-        nics = [1 / (network.links.factor(network.topology.pairs[f"{machine.name}/nic"][0]) or 1) for machine in machines]
+        nics = [
+            1 / (network.links.get_capacity_factor(network.topology.pairs[f"{machine.name}/nic"][0]) or 1)
+            for machine in machines
+        ]
         self._add_seeks_of_slow_disks(disks)
         before, self._slowdowns = self._slowdowns, np.minimum([disks, nics, nics], _MAX_SLOWDOWN)
         # A disk or NIC that had time to spare has done only the same share of its work as the whole batch.
@@ -706,9 +710,9 @@ class Bundles:
         counts = self._receives if what == "cards-down" else self._read_disks
         machines = [machine for machine in self._datacenter.racks[rack].machines if counts[machine.index]]
         if what.startswith("cards"):
-            return plain_sum(bytes_per_s(machine.config.nic) for machine in machines)
-        return plain_sum(
-            bytes_per_s(disk.config.read_bandwidth if what == "disks" else disk.config.head_bandwidth)
+            return sum_sequentially(convert_to_bytes_per_s(machine.config.nic) for machine in machines)
+        return sum_sequentially(
+            convert_to_bytes_per_s(disk.config.read_bandwidth if what == "disks" else disk.config.head_bandwidth)
             * (int(counts[machine.index]) / len(machine.disks))
             for machine in machines
             for disk in machine.disks
@@ -729,7 +733,7 @@ class Bundles:
         network = self._datacenter.network
         nics: tuple[int, ...] = ()
         if target is not None:
-            way = network.topology.between_racks(source, target, self.started)
+            way = network.topology.route_between_racks(source, target, self.started)
             nics = (self._get_link(source, "cards-up"), *way, self._get_link(target, "cards-down"))
         self.started += 1
         reads_disks = not is_cached and any(machine.disks for machine in self._datacenter.racks[source].machines)
@@ -753,15 +757,15 @@ class Bundles:
         batch.flows.append(flow)
         self._datacenter.transfer_meter.track(flow, JOB_SHUFFLE)
 
-    def _position(self, batch: _Batch, source: int, weight: float) -> None:
+    def _simulate_seeks(self, batch: _Batch, source: int, weight: float) -> None:
         """Simulate the disk seeks that a batch of shuffle consumers causes in rack ``source``."""
         moves = round(batch.moves.get(source, 0))
         disks = [disk for machine in self._datacenter.racks[source].machines for disk in machine.disks]
         # Each disk has the same share of the parts. One disk of each model represents all of them.
-        one_of = {disk.config: disk for disk in disks}
+        disk_by_model = {disk.config: disk for disk in disks}
         counts = Counter(disk.config for disk in disks)
-        shares = [(one_of[model], moves * count // len(disks)) for model, count in counts.items()]
-        size_bytes = sum(disk.config.positioning_bytes(times) for disk, times in shares)
+        shares = [(disk_by_model[model], moves * count // len(disks)) for model, count in counts.items()]
+        size_bytes = sum(disk.config.compute_positioning_bytes(times) for disk, times in shares)
 
         def on_seeks_done(_: object) -> None:
             for disk, times in shares:

@@ -30,7 +30,7 @@ from feitian_sim.fuxi.job.retry_delays import RetryDelays
 from feitian_sim.fuxi.job.task_components import Dispatcher, RunningInstance, Speculator
 from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 
 #: Maximum instances in one message.
 _LARGEST_BATCH = 100
@@ -168,7 +168,7 @@ class TaskMaster:
         instances = [instance for instance in self.waiting if may_run is None or may_run(instance)]
         choice = self.dispatcher.choose_instance(machine, list(instances)) if instances else None
         if choice is not None and choice not in instances:
-            raise invalid_result(self.dispatcher, "choose_instance", choice, "one of the instances, or None")
+            raise build_result_error(self.dispatcher, "choose_instance", choice, "one of the instances, or None")
         return may_run if choice is None else lambda instance: instance == choice
 
     def enqueue_waiting(self) -> None:
@@ -221,7 +221,7 @@ class TaskMaster:
         choice = self.speculator.choose(list(running.values()), now_ns)
         instances = list(choice) if isinstance(choice, Iterable) else [NONE]
         if not all(instance in running for instance in instances):
-            raise invalid_result(self.speculator, "choose", choice, "a list of the numbers of running instances")
+            raise build_result_error(self.speculator, "choose", choice, "a list of the numbers of running instances")
         return map(int, instances)
 
     def _list_stragglers_for(self, machine: int) -> Iterable[int]:

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.effects import Order, Piece
 from feitian_sim.fuxi.job.task_master import Worker
-from feitian_sim.fuxi.ports import workers_at
+from feitian_sim.fuxi.ports import format_workers_address
 from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.fuxi.worker_messages import Assign, Forget, ListWorkers, Recall, WorkerList
 from feitian_sim.kernel import noop
@@ -59,16 +59,16 @@ class WorkerCalls(MachineCalls):
         waiting += pieces
         if len(waiting) >= _FORGET_AT_ONCE:
             message = Forget(self._app, self._attempt, self._take_forgettable(machine))
-            self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, noop)
+            self._host.endpoint.call(format_workers_address(machine), message, self._host.config.call, noop, noop)
 
     def recall(self, machine: str, workers: Sequence[int]) -> None:
         """Instruct ``workers`` to return the task instances that they have queued but not started."""
-        self._call(machine, workers_at(machine), Recall(self._app, self._attempt, tuple(workers)))
+        self._call(machine, format_workers_address(machine), Recall(self._app, self._attempt, tuple(workers)))
 
     def poll(self, machine: str, received: Callable[[WorkerList], object]) -> None:
         """Ask a machine's workers for their progress. There is no retry: the next poll follows."""
         message = ListWorkers(self._app, self._attempt, self._host.endpoint.address)
-        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, received, noop)
+        self._host.endpoint.call(format_workers_address(machine), message, self._host.config.call, received, noop)
 
     def on_machine_lost(self, machine: str) -> None:
         """Stop retrying calls to a machine that is lost."""
@@ -142,4 +142,4 @@ class WorkerCalls(MachineCalls):
             self.forget(machine, message.forget)
             self._host.owner.call_later(self._host.config.retry, self._call_workers, machine, workers)
 
-        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, on_error)
+        self._host.endpoint.call(format_workers_address(machine), message, self._host.config.call, noop, on_error)

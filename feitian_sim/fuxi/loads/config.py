@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.fuxi.loads.job_templates import Choice, JobFile
-from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Arrival, PacedLoad, ShapedLoad
@@ -96,13 +96,13 @@ class FuxiTraceLoad(ShapedLoad):
         "in production 2.6 (VLDB 2014, table 1).",
     )
     default_duration: Duration = Field(
-        default=written("500ms"),
+        default=mark_as_text("500ms"),
         gt=0,
         description="Duration used for tasks whose duration in the trace is 0; default 500ms. Source: half of a tick "
         "of the traces' clocks.",
     )
     rate: Bandwidth = Field(
-        default=written("50MB/s"),
+        default=mark_as_text("50MB/s"),
         gt=0,
         description="Data that an instance processes per time, in traces that have bytes and no durations; default "
         "50MB/s. Source: own assumption, half of a disk's speed.",
@@ -132,13 +132,13 @@ class FuxiTraceLoad(ShapedLoad):
         default=None, ge=1, description="Number of jobs that are kept running, instead of the trace's times (count)."
     )
     ramp: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="With clients: their first jobs are spread evenly over this time; default 0s, all at once. "
         "Source: none.",
     )
 
     @model_validator(mode="after")
-    def _one_pace(self) -> FuxiTraceLoad:
+    def _check_pace(self) -> FuxiTraceLoad:
         if self.arrival is not None and self.clients is not None:
             raise ValueError("a load is open (arrival) or closed (clients), not both")
         if self.ramp and self.clients is None:

@@ -23,14 +23,16 @@ ROLE = ("feitian_sim.fuxi.service.program.PartitionProgram", ("load",))
 HOTSPOT = ("feitian_sim.fuxi.service.hotspot.HotspotPolicy", ("relieve",))
 
 
-def of_jobs(path: KeyPath, load: FuxiJobsLoad, data: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
+def list_job_load_classes(
+    path: KeyPath, load: FuxiJobsLoad, data: Any, data_file: Callable[[str], Path]
+) -> Iterator[Named]:
     """Yield the user-defined program classes named by the load's jobs and their tasks."""
     for number, choice in enumerate(load.jobs):
         top = _locate_job(data, (*path, "jobs", number))
-        yield from _of_job(data, top, choice.job, data_file)
+        yield from _list_job_classes(data, top, choice.job, data_file)
 
 
-def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Named]:
+def list_service_classes(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Named]:
     """Yield the user-defined classes named by the service's roles and its hot-spot policy."""
     service = load.service
     for name, role in service.roles.items():
@@ -40,7 +42,7 @@ def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Nam
         yield Named((*path, "service", "partitions", "hot", "kind"), service.partitions.hot.kind, {}, *HOTSPOT)
 
 
-def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
+def _list_job_classes(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
     if isinstance(job, OwnJob):
         reported = _look_up(data, top)
         place = (
@@ -54,14 +56,14 @@ def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path])
         except ScenarioError:
             # The load reports it when it reads the file for the run.
             return
-        yield from _of_tasks(tasks, (*top, "file"), at_file=True)
+        yield from _list_task_classes(tasks, (*top, "file"), at_file=True)
     elif hasattr(job, "tasks"):
-        yield from _of_tasks(job.tasks, (*top, "tasks"))
+        yield from _list_task_classes(job.tasks, (*top, "tasks"))
     else:
-        yield from _of_tasks({name: getattr(job, name) for name in type(job).model_fields}, top)
+        yield from _list_task_classes({name: getattr(job, name) for name in type(job).model_fields}, top)
 
 
-def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False) -> Iterator[Named]:
+def _list_task_classes(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False) -> Iterator[Named]:
     for name, task in tasks.items():
         if isinstance(task, TaskConfig) and task.program is not None:
             reference, options = split_reference(task.program)

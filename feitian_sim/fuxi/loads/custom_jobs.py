@@ -40,7 +40,7 @@ class OwnJob(StrictModel):
         """The key under which the loaded object of this class is stored."""
         return format_program_key({"kind": self.program, **self.options} if self.options else self.program)
 
-    def job(self, own: object, number: int, draws: Stream) -> JobDescription:
+    def build_job(self, own: object, number: int, draws: Stream) -> JobDescription:
         """Build job ``number`` by calling ``own``, an instance of the user's class. Raises :class:`ScenarioError`."""
         if not isinstance(own, JobProgram):
             raise ScenarioError(f"{self.program} is not loaded, or has no describe(job)")

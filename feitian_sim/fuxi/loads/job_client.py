@@ -48,7 +48,7 @@ class JobAcceptor(Protocol):
         """A client process of this user on this machine."""
         ...
 
-    def capacity_of(self, machine: Machine) -> Vector:
+    def compute_capacity(self, machine: Machine) -> Vector:
         """Return the resource vector that ``machine`` offers to applications."""
         ...
 

@@ -22,7 +22,7 @@ from feitian_sim.fuxi.job.description import JobDescription, SortConfig, check_i
 from feitian_sim.fuxi.job.job_file import read_job
 from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
 from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, expand_shorthand
-from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Size, Stream, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Size, Stream, StrictModel, mark_as_text
 from feitian_sim.kernel.portable_math import exp
 from feitian_sim.kernel.settings.marks import Acts
 
@@ -39,7 +39,7 @@ class _Shape(StrictModel):
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     cpu: float = Field(default=0.5, gt=0, description="Cores of a worker; default 0.5. Source: VLDB 2014, sec. 5.2.")
     memory: Size = Field(
-        default=written("2GB"), gt=0, description="Memory of a worker; default 2GB. Source: VLDB 2014, sec. 5.2."
+        default=mark_as_text("2GB"), gt=0, description="Memory of a worker; default 2GB. Source: VLDB 2014, sec. 5.2."
     )
     package: str = Field(
         default="",
@@ -47,7 +47,7 @@ class _Shape(StrictModel):
         "{number} or {number:06d} in it is the job's number, so that each job has its own. Default: none.",
     )
 
-    def _worker(self, name: str = "") -> dict[str, Any]:
+    def _build_worker_fields(self, name: str = "") -> dict[str, Any]:
         package = self.package
         if "{number" in package:
             package = package.format(number=int(name.rpartition("-")[2]))
@@ -68,7 +68,7 @@ class PaperJob(_Shape):
     maps: int = Field(ge=1, description="Map instances (count).")
     reduces: int = Field(ge=1, description="Reduce instances (count).")
     time: Annotated[DurationDistribution, Acts.COST] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         description="Duration of each instance, drawn once for a job, in time units; default 5m. Source: VLDB 2014, "
         "sec. 5.2, 10 s to 10 min.",
     )
@@ -81,7 +81,7 @@ class PaperJob(_Shape):
         "the recorded workflows of WfCommons it is 0.26, the median of 45 groups of tasks of one name.",
     )
     split: Size = Field(
-        default=written("0B"),
+        default=mark_as_text("0B"),
         description="Input of a map; maps write 5 % of it (wordcount) or all (terasort) for the reduces; default 0B: "
         "an instance only takes its time. Source: not published.",
     )
@@ -94,24 +94,34 @@ class PaperJob(_Shape):
         "production 0.386 (VLDB 2014, table 1: 16,295,167 workers for 42,266,899 instances).",
     )
 
-    def job(self, name: str, times: Stream) -> JobDescription:
+    def build_job(self, name: str, times: Stream) -> JobDescription:
         """Build a job called ``name``, using one random draw from ``times``."""
-        time = self._time(self.time.sample(times))
+        time = self._build_time_field(self.time.sample(times))
         left = f"{int(self.split * _LEFT[self.kind])}B"
         tasks = {
-            "map": {"time": time, "output": {"bytes": left}, **self._instances(self.maps), **self._worker(name)},
-            "reduce": {"time": time, "after": "map", **self._instances(self.reduces), **self._worker(name)},
+            "map": {
+                "time": time,
+                "output": {"bytes": left},
+                **self._build_instance_fields(self.maps),
+                **self._build_worker_fields(name),
+            },
+            "reduce": {
+                "time": time,
+                "after": "map",
+                **self._build_instance_fields(self.reduces),
+                **self._build_worker_fields(name),
+            },
         }
         return JobDescription.model_validate({"name": name, "tasks": tasks, **self._describe_owner()})
 
-    def _time(self, mean_ns: int) -> str | dict[str, Any]:
+    def _build_time_field(self, mean_ns: int) -> str | dict[str, Any]:
         """Return an instance duration with mean ``mean_ns``, in job-description syntax."""
         if not self.spread:
             return f"{mean_ns}ns"
         median_ns = round(mean_ns / exp(self.spread * self.spread / 2))
         return {"kind": "lognormal", "median": f"{median_ns}ns", "sigma": self.spread}
 
-    def _instances(self, count: int) -> dict[str, Any]:
+    def _build_instance_fields(self, count: int) -> dict[str, Any]:
         return {"instances": count, "workers": ceil(count * self.workers_per_instance)}
 
 
@@ -128,7 +138,7 @@ class SortJob(_Shape):
         min_length=1, description="Files in Pangu; ``*`` and ``?`` in the last part are wildcards."
     )
     split: Size = Field(
-        default=written("64MiB"), gt=0, description="Input of a map; default 64MiB. Source: OSDI 2004, sec. 5.3."
+        default=mark_as_text("64MiB"), gt=0, description="Input of a map; default 64MiB. Source: OSDI 2004, sec. 5.3."
     )
     reduces: int = Field(ge=1, description="Reduce instances (count).")
     map_rate: Bandwidth | None = Field(
@@ -151,21 +161,22 @@ class SortJob(_Shape):
     )
     sort: SortConfig = Field(default_factory=SortConfig, description="How maps and reduces sort; default: see each key.")
     normal_runtime: Duration = Field(
-        default=written("0s"), description="An instance gets a backup only after it has run longer than this; default 0s."
+        default=mark_as_text("0s"),
+        description="An instance gets a backup only after it has run longer than this; default 0s.",
     )
 
     @field_validator("input", mode="before")
     @classmethod
-    def _several(cls, value: Any) -> Any:
+    def _wrap_single_value(cls, value: Any) -> Any:
         return (value,) if isinstance(value, str) else value
 
-    def job(self, name: str, times: Stream) -> JobDescription:
+    def build_job(self, name: str, times: Stream) -> JobDescription:
         """Build a sort job called ``name``; the random stream ``times`` is not used."""
-        common = {**self._worker(name), "normal_runtime": f"{self.normal_runtime}ns", "sort": self.sort}
+        common = {**self._build_worker_fields(name), "normal_runtime": f"{self.normal_runtime}ns", "sort": self.sort}
         tasks = {
             "map": {
                 "input": {"files": list(self.input), "split": f"{self.split}B"},
-                "rate": _per_s(self.map_rate),
+                "rate": _format_bandwidth(self.map_rate),
                 "workers": self.map_workers,
                 "output": {"ratio": 1.0},
                 **common,
@@ -173,7 +184,7 @@ class SortJob(_Shape):
             "reduce": {
                 "instances": self.reduces,
                 "after": {"map": "stream" if self.streaming else "barrier"},
-                "rate": _per_s(self.reduce_rate),
+                "rate": _format_bandwidth(self.reduce_rate),
                 "workers": self.reduce_workers,
                 "output": {"to": "pangu", "ratio": 1.0},
                 **common,
@@ -196,11 +207,11 @@ class JobFile(StrictModel):
         return read_job(path)
 
 
-def _per_s(bandwidth: int | None) -> str | None:
+def _format_bandwidth(bandwidth: int | None) -> str | None:
     return None if bandwidth is None else f"{bandwidth}bit/s"
 
 
-def _kind(value: Any) -> Any:
+def _normalize_job_kind(value: Any) -> Any:
     """Default a job's ``kind`` to ``dag``, and expand the shorthand for a user-defined class."""
     return {"kind": "dag", **value} if isinstance(value, Mapping) and "kind" not in value else expand_shorthand(value)
 
@@ -210,7 +221,7 @@ JobTemplate = Annotated[
         JobDescription | MapReduceConfig | MapReduceMergeConfig | PaperJob | SortJob | JobFile | OwnJob,
         Field(discriminator="kind"),
     ],
-    BeforeValidator(_kind),
+    BeforeValidator(_normalize_job_kind),
     ByKind(),
 ]
 

@@ -31,20 +31,20 @@ from feitian_sim.fuxi.loads.facts import (
 )
 from feitian_sim.fuxi.loads.job_client import JobAcceptor, JobClient
 from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
-from feitian_sim.fuxi.loads.trace_inputs import Inputs, inputs_of
+from feitian_sim.fuxi.loads.trace_inputs import Inputs, create_input_chooser
 from feitian_sim.fuxi.loads.trace_plans import MachineSize, TracePlanner
 from feitian_sim.fuxi.messages import Status, Submitted
 from feitian_sim.fuxi.resources import TOO_WIDE
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Unfinished, noop
-from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.pangu.master.namespace import dataset_path
+from feitian_sim.kernel.portable_math import sum_sequentially
+from feitian_sim.pangu.master.namespace import format_dataset_path
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import RequestEnded
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.trace_span import AFTER_THE_END, outside_the_run
+from feitian_sim.workloads.trace_span import AFTER_THE_END, describe_trace_outside_run
 from feitian_sim.workloads.traces import TraceAccount, TraceJob, TraceReading, read_jobs
 
 #: Client processes of one user that submit jobs, each on its own machine as far as there are enough.
@@ -61,7 +61,7 @@ def _find_inputs(context: LoadContext) -> Inputs | None:
     dataset = batched.storage.files if batched and batched.storage else context.cells.find(PanguCell)
     if dataset is None or not dataset.dataset_paths():
         return None
-    return inputs_of(dataset.dataset_paths(), dataset_path, dataset.dataset_size_bytes)
+    return create_input_chooser(dataset.dataset_paths(), format_dataset_path, dataset.dataset_size_bytes)
 
 
 class Submissions:
@@ -99,7 +99,7 @@ class Submissions:
         ``limit_ns``: the job is stopped if it has not ended this long after it was accepted. ``answered()`` is called
         when the FuxiMaster has accepted or rejected it.
         """
-        client = self._client(plan.user)
+        client = self._choose_client(plan.user)
         self._sent_count += 1
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
         send = partial(client.submit, plan.name, "job", plan, group=group, size_bytes=size_bytes)
@@ -113,11 +113,11 @@ class Submissions:
 
     def _on_resubmission_answered(self, client: JobClient, app: str, answer: object) -> None:
         if isinstance(answer, Submitted):
-            client.end_of(app, partial(self._outcome, app))
+            client.end_of(app, partial(self._record_outcome, app))
         else:
             self._trace_answer(app, answer, "rejected", str(answer))
 
-    def _client(self, user: str) -> JobClient:
+    def _choose_client(self, user: str) -> JobClient:
         clients = self._clients.get(user)
         if clients is None:
             places = self._machines[: min(_SUBMITTERS, len(self._machines))]
@@ -149,14 +149,14 @@ class Submissions:
         if not isinstance(answer, Denied):
             self._sim.trace(JobAnswered, app, what, reason)
 
-    def _outcome(self, app: str, status: object) -> tuple[bool, str]:
+    def _record_outcome(self, app: str, status: object) -> tuple[bool, str]:
         ok = isinstance(status, Status) and status.state == "finished"
         error = "" if ok else (status.reason or status.state) if isinstance(status, Status) else str(status)
         self._trace_answer(app, status, "finished" if ok else "failed", error)
         return ok, error
 
     def _on_job_ended(self, app: str, ended: Ended, again: Callable[[], None], status: object) -> None:
-        ok, error = self._outcome(app, status)
+        ok, error = self._record_outcome(app, status)
         if self._resubmit_ns is not None:
             self._sim.call_later(self._resubmit_ns, again)
         self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok, error))
@@ -218,15 +218,16 @@ class FuxiJobs:
         self._own = context.programs
         self._inputs = _find_inputs(context)
         self._input_draws = context.stream(self.name, "jobs", "input")
-        self._makers = [self._maker(choice, context) for choice in config.jobs]
-        capacities = [cell.capacity_of(machine) for machine in context.datacenter.machines]
+        self._makers = [self._create_job_builder(choice, context) for choice in config.jobs]
+        capacities = [cell.compute_capacity(machine) for machine in context.datacenter.machines]
         self._largest = list(dict.fromkeys(capacities))
         self._dimensions = cell.config.resources.dimensions
         self._choice = context.stream(self.name, "jobs", "choice")
         self._limits = context.stream(self.name, "jobs", "time-limit")
-        total = plain_sum(choice.weight for choice in config.jobs)
+        total = sum_sequentially(choice.weight for choice in config.jobs)
         self._bounds = [
-            plain_sum(entry.weight for entry in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
+            sum_sequentially(entry.weight for entry in config.jobs[: place + 1]) / total
+            for place in range(len(config.jobs))
         ]
         self._number = 0
         # Plan each job once now, so that a job that cannot run here is rejected before the simulation starts.
@@ -234,26 +235,26 @@ class FuxiJobs:
             self._plan(maker(0, "check"))
         self._driver = LoadDriver.of(context, self.name, self._start, config)
 
-    def _maker(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
+    def _create_job_builder(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
         """Return a function ``(number, purpose)`` that builds a job; ``purpose`` selects the random stream."""
         job = choice.job
         if isinstance(job, PaperJob | SortJob):
             base = job.name or job.kind
-            return lambda number, purpose: job.job(
+            return lambda number, purpose: job.build_job(
                 self._name_job(base, number), context.stream(self.name, f"job-{number}", purpose)
             )
         if isinstance(job, OwnJob):
-            return lambda number, purpose: self._own_job(job, number, context, purpose)
+            return lambda number, purpose: self._build_own_job(job, number, context, purpose)
         if isinstance(job, JobFile):
             described = job.read(context.data_file(job.file))
             base = job.name or described.name
         else:
-            described = job if isinstance(job, JobDescription) else job.job()
+            described = job if isinstance(job, JobDescription) else job.build_job()
             base = described.name
         return lambda number, purpose: described.model_copy(update={"name": self._name_job(base, number)})
 
-    def _own_job(self, job: OwnJob, number: int, context: LoadContext, purpose: str) -> JobDescription:
-        described = job.job(self._own.get(job.key), number, context.stream(self.name, f"job-{number}", purpose))
+    def _build_own_job(self, job: OwnJob, number: int, context: LoadContext, purpose: str) -> JobDescription:
+        described = job.build_job(self._own.get(job.key), number, context.stream(self.name, f"job-{number}", purpose))
         return described.model_copy(update={"name": self._name_job(described.name, number)})
 
     def _name_job(self, base: str, number: int) -> str:
@@ -312,17 +313,19 @@ class FuxiTrace:
         paths = [context.data_file(name) for name in config.file]
         own_pace = config.arrival is not None or config.clients is not None
         end_ns = None if own_pace or context.duration_ns is None else context.duration_ns - config.start
-        self._planner = planner = TracePlanner(config, self._size(context), self._inputs(context), end_ns)
+        self._planner = planner = TracePlanner(
+            config, self._compute_machine_size(context), self._resolve_inputs(context), end_ns
+        )
         keep_going = config.on_bad_row == "drop"
         reading = read_jobs(
-            config.format, paths, config.selection, keep_going=keep_going, reject=planner.rejection_reason
+            config.format, paths, config.selection, keep_going=keep_going, reject=planner.explain_rejection
         )
         self._account = reading.account
         if not self._account.jobs:
             raise ScenarioError(self._explain_empty_trace(reading, context.duration_ns))
         self._jobs = iter(reading.jobs)
-        self._instants = groupby(self._jobs, planner.arrival_ns)
-        self._driver = self._own_pace(context)
+        self._instants = groupby(self._jobs, planner.compute_arrival_ns)
+        self._driver = self._create_pace_driver(context)
 
     def _explain_empty_trace(self, reading: TraceReading, duration_ns: int | None) -> str:
         files = ", ".join(self.config.file)
@@ -331,24 +334,26 @@ class FuxiTrace:
             return f"load {self.name}: {what} what any job of {files} requests"
         cause = ", ".join(f"{count} {reason}" for reason, count in sorted(self._account.dropped.items()))
         config, times_ns = self.config, reading.span_ns
-        where = outside_the_run(times_ns, reading.start_ns, config.start, duration_ns, "window.start", config.time_scale)
+        where = describe_trace_outside_run(
+            times_ns, reading.start_ns, config.start, duration_ns, "window.start", config.time_scale
+        )
         return f"load {self.name}: no job of {self._account.rows} rows of {files} comes in this run ({cause}): {where}"
 
-    def _inputs(self, context: LoadContext) -> Inputs | None:
+    def _resolve_inputs(self, context: LoadContext) -> Inputs | None:
         """Return the function that picks each job's input files from the dataset, or None if jobs read none."""
         inputs = _find_inputs(context)
         if inputs is None and self.config.reads not in (None, "nothing"):
             raise ScenarioError(f"load {self.name}: its jobs read the dataset, but there is none: add pangu.dataset")
         return None if self.config.reads == "nothing" else inputs
 
-    def _size(self, context: LoadContext) -> MachineSize:
+    def _compute_machine_size(self, context: LoadContext) -> MachineSize:
         cell = self._submissions.cell
         dimensions = cell.config.resources.dimensions
-        capacities = Counter(cell.capacity_of(machine) for machine in context.datacenter.machines)
+        capacities = Counter(cell.compute_capacity(machine) for machine in context.datacenter.machines)
         memory_bytes = max(kind.machine.memory for kind in context.datacenter.config.kinds)
         return MachineSize(dimensions, memory_bytes, capacities)
 
-    def _own_pace(self, context: LoadContext) -> LoadDriver | None:
+    def _create_pace_driver(self, context: LoadContext) -> LoadDriver | None:
         """Return a driver for the load's own ``arrival`` or ``clients`` setting, or None to use the trace's times.
 
         This also works for traces without arrival times.

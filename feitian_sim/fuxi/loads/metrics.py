@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, total
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 
 _READ, _ACCOUNT = "fuxi.trace_read", "fuxi.load_account"
 _REQUEST, _REQUESTS = "fuxi.service_request", "fuxi.service_account"
@@ -23,9 +23,9 @@ def _request_latency(tables: Tables) -> Durations | None:
     return request_latencies(tables, _REQUEST)
 
 
-def _requests_per_s(tables: Tables) -> Measured:
+def _measure_requests_per_s(tables: Tables) -> Measured:
     latencies = _request_latency(tables)
-    return None if latencies is None else per_active_s(tables, _REQUEST, len(latencies.ended))
+    return None if latencies is None else compute_per_active_s(tables, _REQUEST, len(latencies.ended))
 
 
 FUXI_LOAD_METRICS: tuple[Metric, ...] = (
@@ -46,7 +46,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "fuxi.requests_per_s",
         "1/s",
         "Requests to services answered, over the loads' active time after the warm-up (fuxi.service_request).",
-        _requests_per_s,
+        _measure_requests_per_s,
         label="Fuxi service throughput",
         category="rate",
         better="higher",

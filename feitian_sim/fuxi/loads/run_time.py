@@ -11,7 +11,7 @@ from feitian_sim.fuxi.loads.config import FuxiJobsLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.job_templates import JobFile, PaperJob, SortJob
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.pangu.config.cell import PanguConfig
 
 #: Orders of magnitude in CPU seconds: an instance and a transfer in the explicit model, and in the batched one, where
@@ -39,13 +39,13 @@ def estimate_job_s(
                 total_s += choice.weight * servers * _UNKNOWN_PER_SERVER_S
             continue
         if isinstance(job, OwnJob):
-            described = job.job(programs[job.key], 0, draws)
+            described = job.build_job(programs[job.key], 0, draws)
         elif isinstance(job, PaperJob | SortJob):
-            described = job.job(job.kind, draws)
+            described = job.build_job(job.kind, draws)
         else:
-            described = job if isinstance(job, JobDescription) else job.job()
+            described = job if isinstance(job, JobDescription) else job.build_job()
         total_s += choice.weight * _estimate_s(described, fuxi, pangu, servers)
-    return total_s / plain_sum(choice.weight for choice in load.jobs)
+    return total_s / sum_sequentially(choice.weight for choice in load.jobs)
 
 
 def _count_splits(task: TaskConfig, pangu: PanguConfig | None, split_bytes: int | None = None) -> float:
@@ -61,7 +61,7 @@ def _estimate_s(job: JobDescription, fuxi: FuxiConfig, pangu: PanguConfig | None
         name: task.instances or len(task.times) or _count_splits(task, pangu, task.input.split if task.input else None)
         for name, task in job.tasks.items()
     }
-    transfers = plain_sum(_count_splits(task, pangu) for task in job.tasks.values())
+    transfers = sum_sequentially(_count_splits(task, pangu) for task in job.tasks.values())
     for name, task in job.tasks.items():
         for source, edge in task.after.items():
             output = job.tasks[source].output
@@ -73,4 +73,4 @@ def _estimate_s(job: JobDescription, fuxi: FuxiConfig, pangu: PanguConfig | None
             elif fuxi.is_batched and pangu is not None:
                 transfers += min(pairs, _SAMPLED_FETCHES * instances[name])
     instance_s, transfer_s = _BATCHED_S if fuxi.is_batched else _EXPLICIT_S
-    return plain_sum(instances.values()) * instance_s + transfers * transfer_s
+    return sum_sequentially(instances.values()) * instance_s + transfers * transfer_s

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.messages import Answered
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.kuafu import Endpoint
@@ -48,12 +48,12 @@ class FuxiService:
         self._submitter = fuxi.client(context.client_machine(0), config.service.user)
         self._clients: list[ServiceClient] = []
         for number, endpoint in enumerate(context.endpoints(self.name, config.processes, config.service.user)):
-            session = partial(self._session, nuwa, endpoint, number)
+            session = partial(self._create_nuwa_client, nuwa, endpoint, number)
             self._clients.append(ServiceClient(endpoint, session, config.service.name, fuxi.config.services.client))
         self._driver = LoadDriver.of(context, self.name, self._start, config)
         self._sim.final_probes += (self._emit, self._driver.emit_account)
 
-    def _session(self, nuwa: NuwaCell, endpoint: Endpoint, number: int, session: int) -> NuwaClient:
+    def _create_nuwa_client(self, nuwa: NuwaCell, endpoint: Endpoint, number: int, session: int) -> NuwaClient:
         return nuwa.client(
             endpoint.owner, endpoint.machine, f"{self.name}-{number}.{session}", first=number, is_of_workload=True
         )
@@ -66,7 +66,7 @@ class FuxiService:
     def _submit(self) -> None:
         service = self.config.service
         self._sim.trace(
-            ServicePlaces, self.name, service.name, " ".join(integer_key(low).hex() for low in self._bounds[:-1])
+            ServicePlaces, self.name, service.name, " ".join(encode_integer_key(low).hex() for low in self._bounds[:-1])
         )
         number = self._sim.unfinished.start(self._sim.now, AppSubmitted.kind, service.name, self.name)
         self._submitter.submit_service(
@@ -82,7 +82,7 @@ class FuxiService:
         config, draws = self.config, self._draws
         place = self._chooser.position(draws.uniform(), len(self._bounds) - 1)
         low, high = self._bounds[place], self._bounds[place + 1]
-        key = integer_key(min(low + int(draws.uniform() * (high - low)), high - 1))
+        key = encode_integer_key(min(low + int(draws.uniform() * (high - low)), high - 1))
         write = draws.uniform() < config.writes
         now_ns = self._sim.now
         what = "write" if write else "read"

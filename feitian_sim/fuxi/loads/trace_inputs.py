@@ -14,16 +14,16 @@ from hashlib import blake2b
 Inputs = Callable[[str, int], tuple[str, ...]]
 
 
-def inputs_of(count: int, path: Callable[[int], str], size_bytes: Callable[[int], int]) -> Inputs:
+def create_input_chooser(count: int, path: Callable[[int], str], size_bytes: Callable[[int], int]) -> Inputs:
     """Return a function that maps an input's name and size to files from a dataset of ``count`` files."""
 
     def choose_files(name: str, wanted: int) -> tuple[str, ...]:
         number = int.from_bytes(blake2b(name.encode(), digest_size=8).digest(), "big") % count
-        found: list[str] = []
+        files: list[str] = []
         while wanted > 0:
-            found.append(path(number))
+            files.append(path(number))
             wanted -= size_bytes(number)
             number = (number + 1) % count
-        return tuple(found)
+        return tuple(files)
 
     return choose_files

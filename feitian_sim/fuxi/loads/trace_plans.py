@@ -18,8 +18,17 @@ from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.loads.config import FuxiTraceLoad
 from feitian_sim.fuxi.loads.trace_inputs import Inputs
-from feitian_sim.fuxi.resources import CPU, MEMORY, TOO_LARGE, TOO_WIDE, Dimensions, Vector, count_slots, gpus_requested
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.fuxi.resources import (
+    CPU,
+    MEMORY,
+    TOO_LARGE,
+    TOO_WIDE,
+    Dimensions,
+    Vector,
+    build_gpu_request,
+    count_slots,
+)
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import FORMATS, TraceJob, TraceTask
 from feitian_sim.workloads.traces.job import WHOLE_MACHINE_PPM
@@ -56,14 +65,14 @@ class TracePlanner:
         self._duration_of = FORMATS[config.format].duration_of
         self._place = lru_cache(maxsize=4096)(self._compute_place)
 
-    def arrival_ns(self, job: TraceJob) -> int:
+    def compute_arrival_ns(self, job: TraceJob) -> int:
         """The job's arrival, from the start of the load."""
         scale = self._config.time_scale
         return job.arrive_ns if scale == 1 else round(job.arrive_ns * scale)
 
-    def rejection_reason(self, job: TraceJob) -> str:
+    def explain_rejection(self, job: TraceJob) -> str:
         """Why the job cannot run; empty if it can."""
-        if self._end_ns is not None and self.arrival_ns(job) >= self._end_ns:
+        if self._end_ns is not None and self.compute_arrival_ns(job) >= self._end_ns:
             return AFTER_THE_END
         for task in job.tasks:
             slots = self._place(_resources_of(task))[1]
@@ -75,7 +84,7 @@ class TracePlanner:
         """The plan of a job that can run."""
         config, order = self._config, _order(job.tasks) if len(job.tasks) > 1 else [0]
         place = {position: number for number, position in enumerate(order)}
-        tasks = tuple([self._task(job, job.tasks[position], place) for position in order])
+        tasks = tuple([self._plan_task(job, job.tasks[position], place) for position in order])
         return JobPlan(name, tasks, config.user, config.group or config.user, config.priority)
 
     def _compute_place(self, resources: tuple[Any, ...]) -> tuple[Vector, int]:
@@ -85,15 +94,15 @@ class TracePlanner:
         share_ppm = memory_ppm or round(self._config.memory * WHOLE_MACHINE_PPM)
         memory_bytes = memory_bytes or size.memory_bytes * share_ppm // WHOLE_MACHINE_PPM
         try:
-            vector = size.dimensions.vector(
-                {CPU: millicores, MEMORY: max(1, memory_bytes)} | gpus_requested(gpu_thousandths, gpu_models)
+            vector = size.dimensions.build_vector(
+                {CPU: millicores, MEMORY: max(1, memory_bytes)} | build_gpu_request(gpu_thousandths, gpu_models)
             )
         except KeyError:
             # No machine has GPUs, or none of these models.
             return (), 0
         return vector, count_slots(vector, size.machines.items())
 
-    def _task(self, job: TraceJob, task: TraceTask, place: dict[int, int]) -> TaskPlan:
+    def _plan_task(self, job: TraceJob, task: TraceTask, place: dict[int, int]) -> TaskPlan:
         config, inputs = self._config, self._inputs
         # An input without a name in the trace is read by no other job.
         files = inputs(task.input_path or job.name, task.input_bytes) if inputs is not None and task.input_bytes else ()
@@ -102,7 +111,7 @@ class TracePlanner:
         workers = 0
         if self._duration_of == "task" and config.instances_per_worker != 1:
             workers = max(1, round(task.instances / config.instances_per_worker))
-        time_ns = self._time_ns(task, workers)
+        time_ns = self._compute_instance_time_ns(task, workers)
         return TaskPlan(
             name=task.name,
             instances=task.instances,
@@ -119,11 +128,11 @@ class TracePlanner:
             requested_ns=max(time_ns, round(task.requested_ns * config.duration_scale)) if task.is_gang else 0,
         )
 
-    def _time_ns(self, task: TraceTask, workers: int) -> int:
+    def _compute_instance_time_ns(self, task: TraceTask, workers: int) -> int:
         config = self._config
         if self._duration_of == "bytes":
             read = (task.input_bytes + task.shuffle_bytes) / task.instances
-            return max(1, round(read * 1e9 / bytes_per_s(config.rate) * config.duration_scale))
+            return max(1, round(read * 1e9 / convert_to_bytes_per_s(config.rate) * config.duration_scale))
         waves = -(-task.instances // workers) if workers else 1
         return max(1, round((task.duration_ns or config.default_duration) / waves * config.duration_scale))
 

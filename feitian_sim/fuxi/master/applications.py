@@ -41,7 +41,7 @@ from feitian_sim.fuxi.messages import (
     Submitted,
     UnitDemand,
 )
-from feitian_sim.fuxi.ports import tubo_at
+from feitian_sim.fuxi.ports import format_tubo_address
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied
 from feitian_sim.fuxi.trace_facts import MasterRequested
 from feitian_sim.fuxi.worker_messages import UNRESPONSIVE
@@ -107,7 +107,7 @@ class Applications:
             self._context.scheduler.check_access(message.app, message.user, self._group_of(message))
         except AccessDenied as error:
             return str(error)
-        return kind.rejection_reason(message.description, self._context.config)
+        return kind.explain_rejection(message.description, self._context.config)
 
     def _group_of(self, message: Submit) -> str:
         """The quota group that the message names, or the first that admits its user."""
@@ -146,7 +146,7 @@ class Applications:
         app.master = UnitState(*context.config.describe_master(record.description))
         context.scheduler.define(record.app, 0, app.master.vector, app.master.priority)
         if context.scheduler.needs_progress and isinstance(record.description, JobPlan):
-            context.scheduler.report(record.app, record.description.progress())
+            context.scheduler.report(record.app, record.description.build_progress())
         app.state = "waiting"
 
     def request_master(self, app: AppState, now_ns: int) -> None:
@@ -189,7 +189,7 @@ class Applications:
             vector=app.master.vector,
             wire_bytes=record.size_bytes,
         )
-        address = tubo_at(context.machines[app.machine].name)
+        address = format_tubo_address(context.machines[app.machine].name)
         context.do(Send("start", address, order, app.machine, record.app))
 
     def on_start_answered(self, message: StartMaster, machine: int, received: bool) -> None:
@@ -313,7 +313,7 @@ class Applications:
         for ticket in app.watching:
             self.reply_status(ticket, GetAppStatus(record.app))
         context.emit(AppEnded(record.app, record.ok, record.reason, now_ns - app.record.submitted_ns))
-        places = dict.fromkeys(machine for _, machine in context.scheduler.holdings(record.app))
+        places = dict.fromkeys(machine for _, machine in context.scheduler.count_grants(record.app))
         if app.machine >= 0:
             places[app.machine] = None
         context.apply(context.scheduler.remove_app(record.app), now_ns)
@@ -327,7 +327,7 @@ class Applications:
         context = self._context
         command = EndApp(context.epoch, app)
         machine.ends[app] = command
-        context.do(Send("end-app", tubo_at(machine.name), command, machine.index, app))
+        context.do(Send("end-app", format_tubo_address(machine.name), command, machine.index, app))
 
     def end_late_grants(self, machine: MachineState, applied: Allow) -> None:
         """Repeat the end command for ended applications whose grants the Tubo has only now acknowledged.
@@ -395,7 +395,7 @@ class Applications:
     def order_master_end(self, machine: MachineState, order: EndMaster) -> None:
         """Command a Tubo to stop a superseded application master; retried until it is answered."""
         if machine.standing == "up":
-            self._context.do(Send("end-master", tubo_at(machine.name), order, machine.index, order.app))
+            self._context.do(Send("end-master", format_tubo_address(machine.name), order, machine.index, order.app))
 
     def _prefer_elsewhere(self, suspect: MachineState) -> tuple[Preference, ...]:
         """Return preferences for the other racks, or for the other machines in a cluster of one rack.

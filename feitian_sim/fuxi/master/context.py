@@ -17,10 +17,10 @@ from feitian_sim.fuxi.master.effects import Effect, Emit, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord
 from feitian_sim.fuxi.master.outbox import AllowBox, GrantBox
 from feitian_sim.fuxi.messages import EndApp, Preference, UnitDemand
-from feitian_sim.fuxi.ports import tubo_at
+from feitian_sim.fuxi.ports import format_tubo_address
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
-from feitian_sim.fuxi.trace_facts import GroupCharged, amounts_of
+from feitian_sim.fuxi.trace_facts import GroupCharged, format_amounts
 from feitian_sim.kernel import Fact, noop
 
 #: ``keeping``: its description is being written; ``waiting``: no master runs; ``ending``: its end is being written.
@@ -227,9 +227,9 @@ class MasterContext:
     def _emit_charge(self, move: Move, app: AppState) -> None:
         group = self.scheduler.groups[app.record.group]
         vector = app.master.vector if move.unit == 0 else app.units[move.unit].vector
-        used = amounts_of(group.used)
-        maximum = amounts_of(group.maximum or ())
-        self.emit(GroupCharged(group.name, move.app, move.unit, amounts_of(vector), used, maximum))
+        used = format_amounts(group.used)
+        maximum = format_amounts(group.maximum or ())
+        self.emit(GroupCharged(group.name, move.app, move.unit, format_amounts(vector), used, maximum))
 
     # Holdings from the time of another FuxiMaster
 
@@ -294,13 +294,13 @@ class MasterContext:
         machines, self._machines_to_notify = self._machines_to_notify, {}
         for index in machines:
             machine = self.machines[index]
-            allow = machine.allow.next(self.epoch, self.config.grace) if machine.standing == "up" else None
+            allow = machine.allow.take_next_allow(self.epoch, self.config.grace) if machine.standing == "up" else None
             if allow is not None:
-                found.append(Send("allow", tubo_at(machine.name), allow, index))
+                found.append(Send("allow", format_tubo_address(machine.name), allow, index))
         apps, self._apps_to_notify = self._apps_to_notify, {}
         for name in apps:
             app = self.apps.get(name)
-            granted = app.grants.next(name, self.epoch) if app is not None and app.registered else None
+            granted = app.grants.take_next_granted(name, self.epoch) if app is not None and app.registered else None
             if granted is not None:
                 assert app is not None, name
                 found.append(Send("grant", app.address, granted, app=name))
@@ -312,7 +312,7 @@ class MasterContext:
         """Return whether a process that needs ``vector`` would fit on some empty machine."""
         return any(fits(vector, machine.capacity) for machine in self.machines)
 
-    def holdings(self, app: str) -> list[tuple[int, MachineState, int]]:
+    def list_holdings(self, app: str) -> list[tuple[int, MachineState, int]]:
         """Return the application's granted worker resources as (resource unit id, machine, count)."""
-        held = self.scheduler.holdings(app)
+        held = self.scheduler.count_grants(app)
         return [(unit, self.machines[machine], count) for (unit, machine), count in held.items() if unit]

@@ -46,7 +46,7 @@ class Drains:
         """Advance all drains."""
         for index in list(self._open):
             self.check_one(self._context.machines[index], now_ns)
-        times = [self._over_ns(self._context.machines[index]) for index in self._open]
+        times = [self._compute_drain_end_ns(self._context.machines[index]) for index in self._open]
         self.next_over_ns = min([over_ns for over_ns in times if over_ns > now_ns], default=None)
 
     def check_one(self, machine: MachineState, now_ns: int) -> None:
@@ -61,12 +61,12 @@ class Drains:
             if not unit:
                 if app.machine == machine.index and app.state in ("starting", "running"):
                     self._applications.move_master(app, now_ns)
-            elif app.record.kind == "job" and now_ns >= self._over_ns(machine):
+            elif app.record.kind == "job" and now_ns >= self._compute_drain_end_ns(machine):
                 context.apply(context.scheduler.take_back(name, unit, machine.index), now_ns)
         if not self._describe_remaining_work(machine):
             self._answer(self._open.pop(machine.index), machine.index)
 
-    def _over_ns(self, machine: MachineState) -> int:
+    def _compute_drain_end_ns(self, machine: MachineState) -> int:
         return machine.disabled_ns + self._context.config.drain
 
     # The operator

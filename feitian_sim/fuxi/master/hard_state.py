@@ -47,7 +47,7 @@ class DescriptionStore:
         self._descriptions.pop(app, None)
 
 
-def _app_bytes(record: AppRecord) -> bytes:
+def _encode_app_record(record: AppRecord) -> bytes:
     head = {
         "number": record.number,
         "kind": record.kind,
@@ -76,7 +76,7 @@ class Writer:
         match record:
             case AppRecord():
                 self._shelf.put(record.app, record.description)
-                self._client.create(APPS + record.app, _app_bytes(record), on_answer)
+                self._client.create(APPS + record.app, _encode_app_record(record), on_answer)
             case EndRecord():
                 optional = [] if record.rollback is None else [record.rollback]
                 value = json.dumps([record.number, record.ok, record.reason, *optional]).encode()
@@ -123,9 +123,9 @@ class StateRecovery:
         self._disabled: tuple[tuple[str, int, str], ...] = ()
         self._tokens: tuple[str, ...] = ()
         self._epoch_file = VersionedFile(client, EPOCH)
-        self._epoch_file.read(self._then(self._raise_epoch))
+        self._epoch_file.read(self._chain_step(self._raise_epoch))
 
-    def _then(self, step: Callable[[Any], object]) -> Callable[[Answer], None]:
+    def _chain_step(self, step: Callable[[Any], object]) -> Callable[[Answer], None]:
         """A callback that passes a successful answer's value to ``step``, and otherwise fails the recovery."""
 
         def on_answer(answer: Answer) -> None:
@@ -138,16 +138,16 @@ class StateRecovery:
 
     def _raise_epoch(self, value: bytes) -> None:
         self.epoch = int(value) + 1
-        self._epoch_file.write(str(self.epoch).encode(), self._then(self._on_epoch_raised))
+        self._epoch_file.write(str(self.epoch).encode(), self._chain_step(self._on_epoch_raised))
 
     def _on_epoch_raised(self, _: int) -> None:
-        self._client.read("get", DISABLED, self._then(self._read_disabled), fresh=True)
+        self._client.read("get", DISABLED, self._chain_step(self._read_disabled), fresh=True)
 
     def _read_disabled(self, value: bytes) -> None:
         found, tokens = json.loads(value) if value else ([], [])
         self._tokens = tuple(tokens)
         self._disabled = tuple((name, since_ns, reason) for name, since_ns, reason in found)
-        self._client.read("values", ENDED, self._then(self._read_ended), fresh=True)
+        self._client.read("values", ENDED, self._chain_step(self._read_ended), fresh=True)
 
     def _read_ended(self, files: Sequence[tuple[str, bytes]]) -> None:
         for name, value in files:
@@ -156,7 +156,7 @@ class StateRecovery:
                 self._rollbacks.append((name, tuple(optional[0])))
             self._numbers = max(self._numbers, number)
             self._ended.append((name, ok, reason))
-        self._client.read("names", APPS, self._then(self._read_names), fresh=True)
+        self._client.read("names", APPS, self._chain_step(self._read_names), fresh=True)
 
     def _read_names(self, names: Sequence[str]) -> None:
         self._names = list(names)
@@ -167,7 +167,7 @@ class StateRecovery:
             name = self._names[self._requested]
             self._requested += 1
             self._in_flight += 1
-            self._client.read("get", APPS + name, self._then(partial(self._read_app, name)), fresh=True)
+            self._client.read("get", APPS + name, self._chain_step(partial(self._read_app, name)), fresh=True)
         if not self._in_flight:
             apps = sorted(self._apps.values(), key=lambda record: record.number)
             numbers = max(self._numbers, apps[-1].number if apps else 0)

@@ -87,7 +87,7 @@ class LeaderTerm:
         #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
         self.pending_updates: Counter[tuple[str, int]] = Counter()
         # The term ends before its process does when another FuxiMaster is elected.
-        self._owner = process.owner.part(f"fuxi.term@{process.machine.name}#{core.context.epoch}")
+        self._owner = process.owner.create_part(f"fuxi.term@{process.machine.name}#{core.context.epoch}")
         self._owner.on_resume(core.machines.discount_pause)
         self._cleaner: OutputCleaner | None = None
         if pangu is not None:
@@ -211,7 +211,7 @@ class LeaderTerm:
             if self._wait_timer is not None:
                 self._wait_timer.cancel()
             self._wait_due_ns = due_ns
-            self._wait_timer = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wait_timer)
+            self._wait_timer = self._owner.start_timer(max(0, due_ns - self._sim.now), self._on_wait_timer)
         if self.core.settled and not self._reported_ready:
             self._reported_ready = True
             rebuild_ns = self._sim.now - self._elected_ns
@@ -283,9 +283,9 @@ class LeaderTerm:
     def _arm_wake(self) -> None:
         if self._wake is not None:
             self._wake.cancel()
-        due_ns = self.core.next_wake_ns(self._sim.now)
+        due_ns = self.core.compute_next_wake_ns(self._sim.now)
         if due_ns is not None:
-            self._wake = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wake_timer)
+            self._wake = self._owner.start_timer(max(0, due_ns - self._sim.now), self._on_wake_timer)
 
     def _on_wake_timer(self) -> None:
         self.run(self.core.wake(self._sim.now))

@@ -12,7 +12,7 @@ from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState
 from feitian_sim.fuxi.master.effects import Reply, Send
 from feitian_sim.fuxi.messages import Ack, Beat, Hello, MachineUpdates, MasterExit, Running, Welcome
-from feitian_sim.fuxi.ports import tubo_at
+from feitian_sim.fuxi.ports import format_tubo_address
 from feitian_sim.fuxi.trace_facts import MachineEvicted, TuboRegistered
 from feitian_sim.runtime.failure_detector import FailureDetector
 
@@ -78,7 +78,7 @@ class Machines:
         self._reconcile_masters(machine, message, now_ns)
         if machine.allow.in_flight is not None:
             # The Tubo rejected it before this Hello, or it is still in flight. Applying it is idempotent.
-            context.do(Send("allow", tubo_at(machine.name), machine.allow.in_flight, machine.index))
+            context.do(Send("allow", format_tubo_address(machine.name), machine.allow.in_flight, machine.index))
         context.notify_machine(machine.index)
 
     def _is_stale(self, machine: MachineState, message: Hello) -> bool:
@@ -230,6 +230,6 @@ class Machines:
         """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         self._detector.elide(index, elided)
 
-    def next_check_ns(self, now_ns: int) -> int | None:
+    def compute_next_check_ns(self, now_ns: int) -> int | None:
         """The time of the next check for silent machines."""
-        return self._detector.next_check_ns(now_ns)
+        return self._detector.find_next_check_ns(now_ns)

@@ -235,9 +235,9 @@ class Master:
             self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
-    def next_wake_ns(self, now_ns: int) -> int | None:
+    def compute_next_wake_ns(self, now_ns: int) -> int | None:
         """The time of the next periodic work; None: not known yet."""
-        check_ns = self.machines.next_check_ns(now_ns)
+        check_ns = self.machines.compute_next_check_ns(now_ns)
         if self.settled:
             return check_ns
         return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)

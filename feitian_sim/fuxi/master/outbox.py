@@ -69,7 +69,7 @@ class AllowBox(Outbox[Allow]):
         before = box.get(key)
         box[key] = (vector, delta if before is None else before[1] + delta)
 
-    def next(self, epoch: int, grace_ns: int) -> Allow | None:
+    def take_next_allow(self, epoch: int, grace_ns: int) -> Allow | None:
         """The message to send now; None when there is nothing to send or a message is unanswered."""
         if self.in_flight is not None or not (self._more or self._less):
             return None
@@ -143,7 +143,7 @@ class GrantBox(Outbox[Granted]):
         """Queue a notice that ``machine`` was enabled again."""
         self._may_use[machine] = True
 
-    def next(self, app: str, epoch: int) -> Granted | None:
+    def take_next_granted(self, app: str, epoch: int) -> Granted | None:
         """The message to send now; None when there is nothing to send or a message is unanswered."""
         has_updates = self._more or self._less or self._requested or self._lost or self._may_use or self._unclaimed
         if self.in_flight is not None or not has_updates:

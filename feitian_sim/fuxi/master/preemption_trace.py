@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Moves, Reason, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Moves, Reason, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.quota import add
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
-from feitian_sim.fuxi.trace_facts import Displaced, amounts_of
+from feitian_sim.fuxi.trace_facts import Displaced, format_amounts
 
 
 def describe_preemptions(scheduler: Scheduler, moves: Moves) -> Iterator[Displaced]:
@@ -22,16 +22,19 @@ def describe_preemptions(scheduler: Scheduler, moves: Moves) -> Iterator[Displac
     has_quota_victims = any(reason == "quota" for _, _, reason in victims)
     for unit, index, reason in victims:
         counts = gangs.get(unit, {index: 1})
-        machine = scheduler.inspect().machine(index)
-        is_replaceable = len(counts) == 1 and not (machine.gpu_of(unit) and machine.has_shared_gpus())
-        limits = [*_describe_machines(scheduler, unit, counts), *_describe_quotas(unit, total(counts), has_quota_victims)]
+        machine = scheduler.inspect().get_machine(index)
+        is_replaceable = len(counts) == 1 and not (machine.get_gpu_demand(unit) and machine.has_shared_gpus())
+        limits = [
+            *_describe_machines(scheduler, unit, counts),
+            *_describe_quotas(unit, sum_counts(counts), has_quota_victims),
+        ]
         yield Displaced(
             machine=scheduler.places[index].name,
             app=unit.app.name,
             unit=unit.number,
             priority=unit.priority,
             reason=reason,
-            vector=amounts_of(total(counts) * amount for amount in unit.shape.vector),
+            vector=format_amounts(sum_counts(counts) * amount for amount in unit.shape.vector),
             spared=" ".join(_describe_spared(unit, machine)) if is_replaceable else "",
             limits=" ".join(limits),
         )
@@ -40,13 +43,13 @@ def describe_preemptions(scheduler: Scheduler, moves: Moves) -> Iterator[Displac
 def _describe_spared(victim: Unit, machine: Machine) -> Iterator[str]:
     for unit in machine.units:
         if unit.group is victim.group and unit.number != MASTER and not unit.is_gang and machine.index in unit.held:
-            amounts = amounts_of(unit.shape.vector)
+            amounts = format_amounts(unit.shape.vector)
             yield f"{unit.app.name}/{unit.number}:{unit.priority}:{unit.held[machine.index]}:{amounts}"
 
 
 def _describe_machines(scheduler: Scheduler, victim: Unit, counts: Mapping[int, int]) -> Iterator[str]:
     for index, count in counts.items():
-        machine = scheduler.inspect().machine(index)
+        machine = scheduler.inspect().get_machine(index)
         left = list(machine.predict_free())
         if machine.has_shared_gpus():
             # What is left of one GPU is of no use on another.
@@ -70,4 +73,4 @@ def _describe_quotas(victim: Unit, count: int, has_quota_victims: bool) -> Itera
 
 def _format_limit(victim: Unit, count: int, claimed: Sequence[int], left: Sequence[int]) -> str:
     freed = [count * amount for amount in victim.shape.vector]
-    return f"{amounts_of(freed)}:{amounts_of(claimed)}:{amounts_of(left)}"
+    return f"{format_amounts(freed)}:{format_amounts(claimed)}:{format_amounts(left)}"

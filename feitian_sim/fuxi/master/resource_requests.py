@@ -59,7 +59,7 @@ class ResourceRequests:
             totals.append(replace(demand, wanted=max(0, unit.outstanding)))
         app.registered = True
         holdings = (
-            () if is_same_session else tuple(Holding(u, m.name, count) for u, m, count in context.holdings(app.name))
+            () if is_same_session else tuple(Holding(u, m.name, count) for u, m, count in context.list_holdings(app.name))
         )
         disabled = tuple(machine.name for machine in context.machines if machine.disabled)
         # Any other master has these notices in its outbox.
@@ -133,7 +133,7 @@ class ResourceRequests:
 
     def _check_claims(self, app: AppState, message: Register, now_ns: int) -> None:
         """Verify the resources that an application was granted by an earlier FuxiMaster; some may be gone."""
-        machines = [machine for _, machine, _ in self._context.holdings(app.name)]
+        machines = [machine for _, machine, _ in self._context.list_holdings(app.name)]
         if message.epoch:
             app.claimed_machines = {holding.machine for holding in message.holdings}
         else:

@@ -9,7 +9,7 @@ from functools import partial
 from feitian_sim.fuxi.master.context import MasterContext
 from feitian_sim.fuxi.master.preemption_trace import describe_preemptions
 from feitian_sim.fuxi.ports import MASTER_ROLE
-from feitian_sim.fuxi.scheduler.allocations import MASTER, UNADMITTED, Move, Moves, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, UNADMITTED, Move, Moves, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.quota import add
 from feitian_sim.fuxi.trace_facts import (
     AccountingAudited,
@@ -23,7 +23,7 @@ from feitian_sim.fuxi.trace_facts import (
     UnitHolds,
     UnitRequests,
     UnitWaits,
-    amounts_of,
+    format_amounts,
 )
 from feitian_sim.kernel import Simulation
 
@@ -42,18 +42,18 @@ def emit_waiting(sim: Simulation, context: MasterContext) -> None:
     waiting = list(standing.list_waiting())
     if not waiting:
         return
-    for group, stays, claimed, minimum in standing.groups():
-        sim.emit(GroupStatus(group, amounts_of(stays), amounts_of(claimed), amounts_of(minimum)))
+    for group, stays, claimed, minimum in standing.list_groups():
+        sim.emit(GroupStatus(group, format_amounts(stays), format_amounts(claimed), format_amounts(minimum)))
     names = [machine.name for machine in context.machines]
     for machine in context.machines:
         if machine.standing == "up" and not machine.disabled:
             free, coming = scheduler.free(machine.index), standing.predict_free(machine.index)
-            sim.emit(MachineFree(machine.name, amounts_of(free), amounts_of(coming)))
+            sim.emit(MachineFree(machine.name, format_amounts(free), format_amounts(coming)))
             with_gangs = standing.sum_held(machine.index, with_gangs=True)
             for group, vector in standing.sum_held(machine.index).items():
-                sim.emit(GroupHolds(machine.name, group, amounts_of(vector), amounts_of(with_gangs[group])))
+                sim.emit(GroupHolds(machine.name, group, format_amounts(vector), format_amounts(with_gangs[group])))
     for request in waiting:
-        requested, avoid = amounts_of(request.vector), " ".join(names[index] for index in request.avoid)
+        requested, avoid = format_amounts(request.vector), " ".join(names[index] for index in request.avoid)
         waits = (request.room, avoid, request.group, request.unclaimed, request.wanted if request.is_gang else 0)
         sim.emit(UnitWaits(request.app, request.unit, requested, *waits, request.held_by))
 
@@ -82,13 +82,13 @@ class _QueueTracer:
 
     def trace(self, moves: Sequence[Move]) -> None:
         context, view = self._context, self._context.scheduler.inspect()
-        units, capacities = view.units(), view.capacities()
+        units, capacities = view.list_units(), view.collect_capacities()
         granted: dict[tuple[str, int], Counter[int]] = {}
         for move in moves:
             if move.reason == "granted":
                 granted.setdefault((move.app, move.unit), Counter())[move.machine] += move.count
         requests = [
-            self._describe(unit, total(granted.get((unit.app.name, unit.number), {})))
+            self._describe(unit, sum_counts(granted.get((unit.app.name, unit.number), {})))
             for unit in units
             if unit.number != MASTER and not unit.app.ended and (unit.wanted or (unit.app.name, unit.number) in granted)
         ]
@@ -97,14 +97,16 @@ class _QueueTracer:
             return
         self._last = (requests, capacities, is_steady)
         for unit in units if any(request.wanted for request in requests) else ():
-            name, vector = (unit.app.name, unit.number), amounts_of(unit.shape.vector)
+            name, vector = (unit.app.name, unit.number), format_amounts(unit.shape.vector)
             kind = (unit.expected_end_ns if unit.estimate_ns else -1, unit.number == MASTER or unit.app.is_service)
             for index, count in (Counter(unit.held) + Counter(unit.returning)).items():
                 new = granted[name][index] if name in granted else 0
                 context.emit(UnitHolds(*name, context.machines[index].name, vector, count, new, *kind))
         for request in requests:
             context.emit(request)
-        machines = " ".join(f"{context.machines[index].name}:{amounts_of(whole)}" for index, whole in capacities.items())
+        machines = " ".join(
+            f"{context.machines[index].name}:{format_amounts(whole)}" for index, whole in capacities.items()
+        )
         schedule = context.config.schedule
         backfill = schedule.backfill if context.config.is_served_in_order else ""
         context.emit(QueueChanged(context.epoch, backfill, schedule.reserve_after, machines, is_steady))
@@ -115,7 +117,7 @@ class _QueueTracer:
     def _describe(self, unit: Unit, granted: int) -> UnitRequests:
         record, machines = self._context.apps[unit.app.name].record, self._context.machines if unit.avoid else ()
         avoid = " ".join(machine.name for machine in machines if unit.avoid >> machine.index & 1)
-        what = (amounts_of(unit.shape.vector), unit.wanted, granted, unit.is_gang, unit.priority)
+        what = (format_amounts(unit.shape.vector), unit.wanted, granted, unit.is_gang, unit.priority)
         return UnitRequests(record.app, unit.number, *what, unit.since_ns, record.submitted_ns, record.number, avoid)
 
 
@@ -131,7 +133,7 @@ class _MasterTracer:
         placed = {move.app for move in moves if move.unit == MASTER and move.count > 0}
         # The master of each such job, and whether the job is starting.
         masters: dict[Unit, bool] = {}
-        for unit in scheduler.inspect().units():
+        for unit in scheduler.inspect().list_units():
             if unit.app.is_service or unit.app.ended:
                 continue
             has_processes = bool(unit.held or unit.returning)
@@ -148,7 +150,11 @@ class _MasterTracer:
             own, others = [master for master in masters if master.group is group], [0] * len(group.used)
             for master, is_starting in masters.items():
                 add(others, master.shape, master.group is not group and not is_starting)
-            jobs = " ".join(f"{master.app.name}:{amounts_of(master.shape.vector)}" for master in own)
+            jobs = " ".join(f"{master.app.name}:{format_amounts(master.shape.vector)}" for master in own)
             starting = " ".join(master.app.name for master in own if masters[master])
-            amounts = (amounts_of(others), amounts_of(scheduler.capacity()), amounts_of(group.minimum))
+            amounts = (
+                format_amounts(others),
+                format_amounts(scheduler.get_total_capacity()),
+                format_amounts(group.minimum),
+            )
             context.emit(MastersCounted(context.epoch, jobs, starting, *amounts, context.config.schedule.master_share))

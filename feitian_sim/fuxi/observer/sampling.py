@@ -21,7 +21,7 @@ from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.usage import Level, UsageMeter
 from feitian_sim.fuxi.process_table import ProcessCounts
 from feitian_sim.fuxi.resources import Vector
-from feitian_sim.fuxi.shortage import shortages
+from feitian_sim.fuxi.shortage import list_shortages
 from feitian_sim.fuxi.trace_facts import MachineBooked
 from feitian_sim.hardware.facts import MachineSwitchedOff, MachineSwitchedOn
 from feitian_sim.kernel import Simulation
@@ -144,7 +144,7 @@ class Sampling:
             units = [unit for app in host.table.live for unit in app.units.values()]
             self._allowed.set(position, [(unit.vector, unit.allowed + unit.returning) for unit in units])
             return
-        machine, vector_on = term.core.context.machines[position], term.core.context.scheduler.vector_on
+        machine, vector_on = term.core.context.machines[position], term.core.context.scheduler.get_unit_vector
         freed: _Amounts = []
         reported: _Amounts = []
         if updates is not None and machine.standing == "up":
@@ -195,7 +195,7 @@ class Sampling:
         term = self._active_master.term
         if term is not None:
             term.report_waiting()
-            for wanted in shortages(term.core.context.scheduler):
+            for wanted in list_shortages(term.core.context.scheduler):
                 self._sim.emit(wanted)
 
     def emit_accounting(self) -> None:

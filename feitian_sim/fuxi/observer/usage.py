@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.facts import AppSubmitted, MastersLimited, QuotaRestored, QuotaSampled, UsageSampled
-from feitian_sim.fuxi.resources import GPU, PHYSICAL, Vector, other_than
+from feitian_sim.fuxi.resources import GPU, PHYSICAL, Vector, format_other_gpu_resource
 from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
 from feitian_sim.hardware.resources import open_meter
@@ -26,7 +26,7 @@ class UsageMeter:
         self._sim = sim
         self._names = names
         #: The positions of the resources, without ``gpu-other-than``, which are never scarce.
-        self.places = [place for place, name in enumerate(names) if not name.startswith(other_than(""))]
+        self.places = [place for place, name in enumerate(names) if not name.startswith(format_other_gpu_resource(""))]
         # From time 0 until ``_since_ns``, in units times nanoseconds.
         self._integrals = [[0] * 5 for _ in self.places]
         self._since_ns = sim.now
@@ -67,13 +67,13 @@ class UsageMeter:
             self._scarce = scarce
         for name, group in scheduler.groups.items():
             if name in self._below_quota or (any(group.wanted) and group.config.minimum):
-                self._check_quota(group, scheduler.capacity())
+                self._check_quota(group, scheduler.get_total_capacity())
 
     def _find_scarce(self, scheduler: Scheduler) -> tuple[str, str] | None:
         """Return the type and name of the resource or quota that waiting requests exceed the most."""
         if not self._has_waiting_jobs(scheduler):
             return ("fuxi_masters", "fuxi_masters") if scheduler.count_unadmitted() else None
-        capacity = scheduler.capacity()
+        capacity = scheduler.get_total_capacity()
         scarce = None
         highest = _MIN_DEMAND_RATIO
         for place in self.places:
@@ -102,7 +102,7 @@ class UsageMeter:
         return any(app not in self.services for app, *_ in scheduler.list_waiting())
 
     def _check_quota(self, group: Group, capacity: Vector) -> None:
-        share, wanted = _shares(group, capacity)
+        share, wanted = _compute_dominant_shares(group, capacity)
         is_below = min(group.config.minimum, wanted) - share > _QUOTA_SLACK
         sim, name = self._sim, group.name
         if is_below and name not in self._below_quota:
@@ -122,7 +122,7 @@ class UsageMeter:
                 sim.emit(UsageSampled(self._names[place], *level, *[total / SECOND for total in integrals]))
         if scheduler is not None and sim.facts.wants(QuotaSampled):
             for name, group in scheduler.groups.items():
-                share, wanted = _shares(group, scheduler.capacity())
+                share, wanted = _compute_dominant_shares(group, scheduler.get_total_capacity())
                 sim.emit(QuotaSampled(name, share, group.config.minimum, wanted))
             if scheduler.count_unadmitted() and not scheduler.has_waiting:
                 sim.emit(MastersLimited(scheduler.count_unadmitted()))
@@ -134,7 +134,7 @@ def _name_resource(dimension: str) -> tuple[str, str]:
     return "fuxi_gpu" if dimension.startswith(f"{GPU}.") else "fuxi_virtual", dimension
 
 
-def _shares(group: Group, capacity: Vector) -> tuple[float, float]:
+def _compute_dominant_shares(group: Group, capacity: Vector) -> tuple[float, float]:
     """Return a quota group's dominant resource share now, and if all its pending requests were granted."""
     share = wanted = 0.0
     for used, more, whole in zip(group.used, group.wanted, capacity, strict=True):

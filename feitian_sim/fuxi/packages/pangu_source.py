@@ -19,7 +19,7 @@ from feitian_sim.runtime.packages.source import PackageMissing, SourceUnavailabl
 DIRECTORY = "/fuxi/packages/"
 
 
-def package_path(name: str, copy: int) -> str:
+def format_package_path(name: str, copy: int) -> str:
     """The path of one copy of a declared package."""
     return f"{DIRECTORY}{name}.{copy}"
 
@@ -39,15 +39,17 @@ class PanguSource:
         self._declared = declared
         self._client = client
 
-    def _path(self, package: str) -> str:
+    def _resolve_path(self, package: str) -> str:
         declared = self._declared.get(package)
-        return package if declared is None else package_path(package, self._endpoint.machine.index % declared.copies)
+        return (
+            package if declared is None else format_package_path(package, self._endpoint.machine.index % declared.copies)
+        )
 
-    def size_of(self, package: str) -> Generator[Any, Any, int]:
+    def fetch_size_bytes(self, package: str) -> Generator[Any, Any, int]:
         """The size of a package in bytes."""
         declared = self._declared.get(package)
         try:
-            size_bytes = yield from self._client().stat(self._path(package))
+            size_bytes = yield from self._client().stat(self._resolve_path(package))
         except PanguError as error:
             if declared is None and isinstance(error, PanguRejected):
                 raise PackageMissing(str(error)) from error
@@ -59,7 +61,7 @@ class PanguSource:
     def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
         """Read a part of a package, then write it to a disk of this machine."""
         try:
-            yield from self._client().read_file(self._path(package), first_byte, size_bytes)
+            yield from self._client().read_file(self._resolve_path(package), first_byte, size_bytes)
         except PanguError as error:
             raise SourceUnavailable(str(error)) from error
         written = self._endpoint.sim.event()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import PackageFetched
 from feitian_sim.fuxi.permissions import NOTIFY_TUBO
-from feitian_sim.fuxi.ports import tubo_at
+from feitian_sim.fuxi.ports import format_tubo_address
 from feitian_sim.fuxi.trace_facts import PackageUnpacked, PieceForwarded, PieceStored
 from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts
 
@@ -17,7 +17,7 @@ def cache_settings(config: FuxiConfig) -> CacheSettings:
     return CacheSettings(
         spread=config.spread,
         unpack=config.unpack,
-        address_of=tubo_at,
+        address_of=format_tubo_address,
         need=NOTIFY_TUBO,
         facts=_FACTS,
         call_ns=config.call,

@@ -238,7 +238,7 @@ class Machine:
             return free
         left = [there - min(kept, max(0, there)) for there, kept in zip(free, self.withheld, strict=True)]
         if self.gpu_devices is not None and (kept := self.withheld[self._gpu]):
-            left[self._gpu] = min(free[self._gpu], self.gpus_without({}).without_emptiest(kept).available)
+            left[self._gpu] = min(free[self._gpu], self.predict_gpus_without({}).without_emptiest(kept).available)
         return tuple(left)
 
     def is_reserved_against(self, unit: Unit) -> bool:
@@ -255,7 +255,7 @@ class Machine:
             for dimension, amount in unit.shape.needs:
                 kept[dimension] -= amount * count
         if self.gpu_devices is not None:
-            gpus = self.gpus_without(ending) if self.claims or ending else self.gpu_devices
+            gpus = self.predict_gpus_without(ending) if self.claims or ending else self.gpu_devices
             # The sum is smaller where adopted processes share a GPU in this accounting.
             kept[self._gpu] = min(kept[self._gpu], gpus.available)
         return tuple(kept)
@@ -280,7 +280,7 @@ class Machine:
             return count
         # The GPU amount in ``free`` is for one more process; the total and the individual GPUs limit the count.
         count = min((self.free if place == self._gpu else free)[place] // amount for place, amount in shape.needs)
-        gpus = self.gpu_devices if claimed or not self.claims else self.gpus_without({})
+        gpus = self.gpu_devices if claimed or not self.claims else self.predict_gpus_without({})
         if self.withheld and not (claimed or reserved):
             gpus = gpus.without_emptiest(self.withheld[self._gpu])
         return min(count, gpus.fit(shape.vector[self._gpu]))
@@ -293,7 +293,7 @@ class Machine:
             return min(count, whole * (ONE_GPU // share) + rest // share)
         return count
 
-    def room_for(self, shape: Shape, count: int) -> list[int]:
+    def compute_room_needed(self, shape: Shape, count: int) -> list[int]:
         """Return the free resources that ``count`` processes of ``shape`` need; shares of GPUs take whole ones."""
         amounts = [count * amount for amount in shape.vector]
         if self._gpu >= 0 and 0 < (share := shape.vector[self._gpu]) < ONE_GPU:
@@ -305,19 +305,21 @@ class Machine:
         if self.gpu_devices is not None and len(self.gpu_devices.free) != self.capacity[self._gpu] // ONE_GPU:
             self.gpu_devices.resize(self.capacity[self._gpu] // ONE_GPU)
 
-    def gpu_of(self, unit: Unit) -> int:
+    def get_gpu_demand(self, unit: Unit) -> int:
         """Return the thousandths of a GPU that one process of ``unit`` needs."""
         return unit.shape.vector[self._gpu] if self._gpu >= 0 else 0
 
     def has_shared_gpus(self) -> bool:
         """Whether a running or claimed process needs a part of a GPU, so that amounts of GPUs do not add up."""
-        return any(self.gpu_of(unit) % ONE_GPU for unit in (*self.units, *self.claims))
+        return any(self.get_gpu_demand(unit) % ONE_GPU for unit in (*self.units, *self.claims))
 
-    def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
+    def predict_gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
         """Return the GPU state after the ``ending`` processes exit and the reserved processes start."""
         assert self.gpu_devices is not None, "only machines of a cell with GPUs have cards"
-        going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
-        coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
+        going = {unit: count for unit, count in ending.items() if count and self.get_gpu_demand(unit)}
+        coming = {
+            unit: (self.get_gpu_demand(unit), count) for unit, count in self.claims.items() if self.get_gpu_demand(unit)
+        }
         return self.gpu_devices.predict(going, coming)
 
     def count_ending(self) -> dict[Unit, int]:
@@ -340,7 +342,7 @@ class Machine:
         for dimension, _ in running.shape.needs:
             if left[dimension] < 0 and any(unit.shape.vector[dimension] for unit in self.claims):
                 return True
-        return self.gpu_of(running) > 0 and self.gpus_without(ending).is_overbooked
+        return self.get_gpu_demand(running) > 0 and self.predict_gpus_without(ending).is_overbooked
 
 
 def add_count(counts: dict[int, int], key: int, count: int) -> None:
@@ -352,7 +354,7 @@ def add_count(counts: dict[int, int], key: int, count: int) -> None:
         del counts[key]
 
 
-def total(counts: Mapping[int, int]) -> int:
+def sum_counts(counts: Mapping[int, int]) -> int:
     """The sum of the counts."""
     return sum(counts.values())
 
@@ -376,7 +378,7 @@ class Moves:
     def __iter__(self) -> Iterator[tuple[Unit, int, int, Reason]]:
         return ((unit, machine, count, reason) for (unit, machine, reason), (count, _) in self._lines.items())
 
-    def all(self) -> list[Move]:
+    def list_moves(self) -> list[Move]:
         """Return the collected grants and revocations, in order."""
         return [
             Move(unit.app.name, unit.number, machine, count, reason, since_ns)
@@ -406,7 +408,7 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] -= amount * count
             used[dimension] += amount * count
-        if machine.gpu_devices is not None and (needed := machine.gpu_of(unit)):
+        if machine.gpu_devices is not None and (needed := machine.get_gpu_demand(unit)):
             machine.gpu_devices.take(unit, needed, count)
         add_count(unit.held, machine.index, count)
         machine.units[unit] = None
@@ -463,7 +465,7 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] += amount * went
             used[dimension] -= amount * went
-        if machine.gpu_devices is not None and machine.gpu_of(unit):
+        if machine.gpu_devices is not None and machine.get_gpu_demand(unit):
             machine.gpu_devices.release(unit, went)
         if unit.party.used is not used:
             add(unit.party.used, unit.shape, -went)
@@ -498,7 +500,7 @@ class Accounting:
         """Count the claims of ``unit`` against the maximum of its group, if that has one."""
         if unit.group.maximum is not None and not unit.has_firm_claims:
             unit.has_firm_claims = True
-            add(unit.group.firm_claims, unit.shape, total(unit.claimed))
+            add(unit.group.firm_claims, unit.shape, sum_counts(unit.claimed))
 
     def drop_claims(self, unit: Unit) -> list[Machine]:
         """Cancel all claims of ``unit``, and return their machines."""

@@ -22,9 +22,19 @@ from collections.abc import Collection, Iterable, Mapping
 from itertools import chain
 
 from feitian_sim.fuxi.resources import fits
-from feitian_sim.fuxi.scheduler.allocations import ELASTIC, GANG, MASTER, Accounting, App, Machine, Moves, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import (
+    ELASTIC,
+    GANG,
+    MASTER,
+    Accounting,
+    App,
+    Machine,
+    Moves,
+    Unit,
+    sum_counts,
+)
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
-from feitian_sim.fuxi.scheduler.free_index import machines_of
+from feitian_sim.fuxi.scheduler.free_index import list_machines_in_mask
 from feitian_sim.fuxi.scheduler.granting import Granting
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.quota import Group
@@ -106,7 +116,7 @@ class Backfill:
 
     def find_barrier(self) -> Unit | None:
         """Return the head if a preemption for a later request could delay it. Machines that drain protect themselves."""
-        head = self._tree.first(GANG) if self._gangs and self.is_cycle_pending else self._head
+        head = self._tree.find_first(GANG) if self._gangs and self.is_cycle_pending else self._head
         if head is None or self._policy != "easy":
             return head if self._policy == "none" else None
         return head if head.is_gang and not (head is self.holder and self._is_draining) else None
@@ -172,7 +182,7 @@ class Backfill:
         if self._is_draining or self._too_large:
             # Jobs have started or stopped waiting, and a holder gets machines in place of those that it was granted.
             self.invalidate()
-        elif self.defers or (head := self._tree.first(ELASTIC)) is None:
+        elif self.defers or (head := self._tree.find_first(ELASTIC)) is None:
             return
         elif (starves_ns := max(head.since_ns, head.granted_ns) + self._reserve_after_ns) > now_ns:
             self._check_ns = starves_ns
@@ -219,9 +229,9 @@ class Backfill:
             self._cycle_ns = now_ns
 
     def _find_head(self) -> Unit | None:
-        gang = self._tree.first(GANG) if self._gangs else None
-        other = self._tree.first(ELASTIC) if self._elastic else None
-        return gang or other if gang is None or other is None else min(gang, other, key=self._tree.precedence)
+        gang = self._tree.find_first(GANG) if self._gangs else None
+        other = self._tree.find_first(ELASTIC) if self._elastic else None
+        return gang or other if gang is None or other is None else min(gang, other, key=self._tree.compute_precedence)
 
     def _start_elastic(self, unit: Unit, moves: Moves) -> bool:
         """Grant what fits to the head, which may use the reserved resources."""
@@ -276,7 +286,7 @@ class Backfill:
     def _fits(self, gang: Unit, reserved: Collection[Machine]) -> bool:
         """Whether all of ``gang`` fits, with what is withheld on the ``reserved`` machines."""
         shape, left, index = gang.shape, gang.wanted, self._accounting.index
-        room = gang.group.room(shape)
+        room = gang.group.count_room(shape)
         if room is not None and room < left:
             return False
         with_room = index.with_room(shape) & ~gang.avoid
@@ -285,7 +295,7 @@ class Backfill:
         if shape.fit(self._sum_free()) < left:
             return False
         machines = self._accounting.machines
-        others = (machines[number] for number in machines_of(with_room) if machines[number] not in reserved)
+        others = (machines[number] for number in list_machines_in_mask(with_room) if machines[number] not in reserved)
         usable = index.open & ~gang.avoid
         for machine in chain(reserved, others):
             if usable >> machine.index & 1:
@@ -302,9 +312,9 @@ class Backfill:
         return free
 
     def _may_be_head(self, unit: Unit) -> bool:
-        if unit.number == MASTER or unit in self._too_large or total(unit.claimed) >= unit.wanted:
+        if unit.number == MASTER or unit in self._too_large or sum_counts(unit.claimed) >= unit.wanted:
             return False
-        room = unit.group.room(unit.shape)
+        room = unit.group.count_room(unit.shape)
         return room is None or room >= (unit.wanted if unit.is_gang else 1)
 
     def _blocks(self, unit: Unit, now_ns: int) -> bool:
@@ -330,7 +340,7 @@ class Backfill:
     def _list_candidates(self, head: Unit) -> list[Unit]:
         """The other gangs that the free resources of all machines together could hold."""
         index, free = self._accounting.index, self._sum_free()
-        if not self.reservation.withheld and self._tree.best_anywhere(index.with_room, free, None, GANG) is None:
+        if not self.reservation.withheld and self._tree.find_best_anywhere(index.with_room, free, None, GANG) is None:
             return []
         return [
             gang
@@ -352,7 +362,7 @@ class Backfill:
                 left - max(0, min(kept, free)) for left, kept, free in zip(extra, amounts, machine.free, strict=True)
             ]
         candidates = [gang for gang in candidates if is_short(gang) or gang.shape.fit(extra) >= gang.wanted]
-        for gang in sorted(candidates, key=self._tree.precedence):
+        for gang in sorted(candidates, key=self._tree.compute_precedence):
             if self._elastic:
                 self._granting.serve_all(moves, before=gang)
             is_started = self._start_gang(gang, moves) if is_short(gang) else self.start_if_fits(gang, moves)
@@ -369,7 +379,7 @@ class Backfill:
         planned = None
         if unit.is_gang and not is_strict:
             planned = plan_by_estimates(accounting, unit, self._running, before, now_ns)
-        count = unit.wanted if unit.is_gang else 1 if is_strict else unit.wanted - total(unit.claimed)
+        count = unit.wanted if unit.is_gang else 1 if is_strict else unit.wanted - sum_counts(unit.claimed)
         planned = planned or plan_by_draining(accounting, unit, count, before)
         if planned is None:
             self._cancel()

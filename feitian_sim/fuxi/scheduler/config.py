@@ -11,8 +11,8 @@ from feitian_sim.fuxi.scheduler.fairness import FAIRNESS, FairnessPolicy
 from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineChoice
 from feitian_sim.fuxi.scheduler.quota import QuotaGroupConfig
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
-from feitian_sim.kernel import Duration, Ratio, StrictModel, policy_from, written
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel import Duration, Ratio, StrictModel, build_policy, mark_as_text
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.settings.knobs import IfDefault, Interval, OneOf
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 
@@ -37,13 +37,13 @@ class ScheduleConfig(StrictModel):
         "reservations, so large requests can starve; default easy. Source: Lifka, JSSPP 1995; Slurm and YARN reserve.",
     )
     backfill_every: Annotated[Duration, Acts.DELAY] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Requests overtake the first waiting one only at multiples of this time; those whose turn it is "
         "start at once; in time units; default 0s, after every event. Source: Fuxi, VLDB 2014, sec. 3.1, schedules "
         "incrementally; Slurm's bf_interval is 30 s.",
     )
     reserve_after: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="The first waiting request gets a reservation after this long without a grant; a gang gets one at "
         "once; in time units; default 5s. Source: own assumption, below the time of an instance.",
@@ -60,13 +60,13 @@ class ScheduleConfig(StrictModel):
         "default spread. Source: the paper leaves it open; Fuxi's aim of balanced load, sec. 3.1.",
     )
     machine_wait: Annotated[Duration, OneOf("20ms", "100ms")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How long a request waits for a machine that it prefers, with its data, before it takes another one "
         "of the same rack; in time units; default 0s. Source: Fuxi grants what is free, VLDB 2014, sec. 3.3; delay "
         "scheduling waits, Zaharia et al., EuroSys 2010 (Spark for 3s).",
     )
     rack_wait: Annotated[Duration, OneOf("20ms", "100ms")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="How long it then waits for the rack, before it takes any machine; in time units; default 0s. "
         "Source: as machine_wait.",
     )
@@ -88,25 +88,25 @@ class ScheduleConfig(StrictModel):
         "DRF, NSDI 2011, sec. 4: freed resources go to the smallest share.",
     )
     reclaim_every: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Time between two checks for applications above their fair share; in time units; default "
         "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler checks every 0.5 s.",
     )
     adjust_every: Annotated[Duration, Interval(), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         gt=0,
         description="Between adjustments of quota and preemption; default 1m. Source: Fuxi, VLDB 2014, sec. 3.5: e.g., "
         "once a minute.",
     )
 
     @model_validator(mode="after")
-    def _sound(self) -> Self:
+    def _check_quota_groups(self) -> Self:
         names = [group.name for group in self.groups]
         twice = [name for place, name in enumerate(names) if name in names[:place]]
         if twice:
             raise ValueError(f"there are two quota groups {twice[0]!r}")
-        together = plain_sum(group.minimum for group in self.groups)
+        together = sum_sequentially(group.minimum for group in self.groups)
         if together > 1 + 1e-9:
             raise ValueError(
                 f"the minimums of the quota groups add up to {together:.0%} of the cluster; at most 100% can be kept"
@@ -114,16 +114,16 @@ class ScheduleConfig(StrictModel):
         return self
 
 
-def fairness_from(value: str | Mapping[str, Any] | FairnessPolicy) -> FairnessPolicy:
+def build_fairness_policy(value: str | Mapping[str, Any] | FairnessPolicy) -> FairnessPolicy:
     """Build a fairness policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
-    return policy_from(value, FAIRNESS, "fairness policy")
+    return build_policy(value, FAIRNESS, "fairness policy")
 
 
-def machine_choice_from(value: str | Mapping[str, Any] | MachineChoice) -> MachineChoice:
+def build_machine_choice(value: str | Mapping[str, Any] | MachineChoice) -> MachineChoice:
     """Build a machine choice policy from an id, ``{kind: id, ...options}`` or an object. Raises ValueError."""
-    return policy_from(value, MACHINE_CHOICES, "machine choice")
+    return build_policy(value, MACHINE_CHOICES, "machine choice")
 
 
-def preemption_from(value: str | Mapping[str, Any] | PreemptionPolicy) -> PreemptionPolicy:
+def build_preemption_policy(value: str | Mapping[str, Any] | PreemptionPolicy) -> PreemptionPolicy:
     """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
-    return policy_from(value, PREEMPTION, "preemption policy")
+    return build_policy(value, PREEMPTION, "preemption policy")

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from heapq import heappop, heappush
 
 from feitian_sim.fuxi.scheduler.allocations import Unit
-from feitian_sim.fuxi.scheduler.free_index import machines_of
+from feitian_sim.fuxi.scheduler.free_index import list_machines_in_mask
 
 
 class DelayScheduling:
@@ -54,7 +54,7 @@ class DelayScheduling:
         if waited_ns < self._waits_ns[0]:
             return unit.preferred_mask
         accepted = 0
-        for machine in machines_of(unit.preferred_mask):
+        for machine in list_machines_in_mask(unit.preferred_mask):
             accepted |= self._in_rack[self._racks[machine]]
         return accepted
 

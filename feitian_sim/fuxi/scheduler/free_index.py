@@ -22,7 +22,7 @@ RUNGS_MAX = 64
 LEVELS = 16
 
 
-def machines_of(mask: int) -> Iterator[int]:
+def list_machines_in_mask(mask: int) -> Iterator[int]:
     """Yield the machine indices in the bitmask ``mask``, lowest first."""
     while mask:
         lowest = mask & -mask
@@ -30,7 +30,7 @@ def machines_of(mask: int) -> Iterator[int]:
         mask ^= lowest
 
 
-def next_machine(mask: int, start: int) -> int:
+def choose_next_machine(mask: int, start: int) -> int:
     """Return the first machine in the non-empty bitmask ``mask`` at or after ``start``, wrapping around."""
     above = mask >> start
     if above:
@@ -182,7 +182,7 @@ class FreeIndex:
         for ladder, had, has in zip(self._ladders, before, free, strict=True):
             if had != has:
                 ladder.update(bit, had, has)
-        level = self._level(altogether or free, self._capacity[machine])
+        level = self._compute_level(altogether or free, self._capacity[machine])
         if level != self._at[machine]:
             self.levels[self._at[machine]] ^= bit
             self.levels[level] ^= bit
@@ -233,13 +233,13 @@ class FreeIndex:
             ladder = self._ladders[dimension]
             place = bisect_left(ladder.rungs, amount)
             sure &= ladder.masks[place] if place < len(ladder.masks) else 0
-        for machine in machines_of(found ^ sure):
+        for machine in list_machines_in_mask(found ^ sure):
             if shape.fit(self._shown[machine]):
                 sure |= self.bits[machine]
         return sure
 
     @staticmethod
-    def _level(free: Sequence[int], capacity: Vector) -> int:
+    def _compute_level(free: Sequence[int], capacity: Vector) -> int:
         """Compute a machine's free-capacity bucket from the free fraction of its scarcest resource."""
         minimum = LEVELS - 1
         for has, whole in zip(free, capacity, strict=True):

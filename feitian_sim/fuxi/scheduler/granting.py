@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from heapq import heapify, heappop, heappush
 
-from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.delay_scheduling import DelayScheduling
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
 from feitian_sim.fuxi.scheduler.locality_tree import MACHINE, RACK, LocalityTree, can_grant
@@ -26,7 +26,7 @@ from feitian_sim.fuxi.scheduler.machine_choice import MachineChoice, ask_policy
 from feitian_sim.fuxi.scheduler.matching import Matcher, describe_machine, describe_request
 from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 
 
 class Granting:
@@ -77,7 +77,7 @@ class Granting:
         The caller must then call :meth:`LocalityTree.settle`.
         """
         maximum = unit.wanted if limit is None else min(unit.wanted, limit)
-        room = unit.group.room(unit.shape)
+        room = unit.group.count_room(unit.shape)
         if room is not None and room < maximum:
             unit.group.capped = True
             maximum = room
@@ -223,7 +223,7 @@ class Granting:
             if machine.claims:
                 self._grant_reserved(machine, moves)
             bit = self.index.bits[machine.index]
-            while (found := self._tree.best_for(machine, bit)) is not None:
+            while (found := self._tree.find_best_for(machine, bit)) is not None:
                 unit, level = found
                 count = self._count_portion(unit, machine, level)
                 if not self._asks_matcher:
@@ -241,7 +241,7 @@ class Granting:
             count = min(count, unit.preferred_machines[machine.index])
         elif level == RACK:
             count = min(count, unit.preferred_racks[machine.rack])
-        room = unit.group.room(unit.shape)
+        room = unit.group.count_room(unit.shape)
         if room is not None:
             count = min(count, room)
         turn = self._count_turn(unit)
@@ -286,8 +286,8 @@ class Granting:
         is_reviewed = self._asks_matcher and before is None
         self._declined = 0 if is_reviewed else None
         with_room = self._find_room if is_reviewed else self.index.with_room
-        while (unit := tree.best_anywhere(with_room, self._accounting.totals, group)) is not None:
-            if before is not None and tree.precedence(before) < tree.precedence(unit):
+        while (unit := tree.find_best_anywhere(with_room, self._accounting.totals, group)) is not None:
+            if before is not None and tree.compute_precedence(before) < tree.compute_precedence(unit):
                 break
             if not self.serve_turn(unit, moves) and not is_reviewed:
                 raise AssertionError(f"{unit.app.name}/{unit.number} was not placed although a machine has room")
@@ -317,7 +317,9 @@ class Granting:
             if unit.is_gang:
                 continue
             fit = min(count, unit.wanted, machine.fit(unit.shape, machine.free, claimed=True))
-            room = unit.group.count_grantable(unit.shape, fit) if unit.has_firm_claims else unit.group.room(unit.shape)
+            room = (
+                unit.group.count_grantable(unit.shape, fit) if unit.has_firm_claims else unit.group.count_room(unit.shape)
+            )
             ready = fit if room is None else min(fit, room)
             if ready < fit:
                 self._awaiting_quota.setdefault(unit.group, {})[machine] = None
@@ -331,7 +333,7 @@ class Granting:
         """Start ``gang`` and return True if all that it has claimed is free. Cancel claims that no longer suffice."""
         group, shape, machines = gang.group, gang.shape, self._accounting.machines
         claims = [(machines[index], count) for index, count in gang.claimed.items()]
-        is_valid = total(gang.claimed) == gang.wanted and not group.is_overbooked(shape)
+        is_valid = sum_counts(gang.claimed) == gang.wanted and not group.is_overbooked(shape)
         if is_valid:
             is_free = all(machine.fit(shape, machine.free, claimed=True) >= count for machine, count in claims)
             if self.held or not is_free or group.count_grantable(shape, gang.wanted) < gang.wanted:
@@ -346,7 +348,7 @@ class Granting:
 
     def trim_claims(self, unit: Unit) -> None:
         """Cancel the reservations of ``unit`` that exceed its outstanding request."""
-        excess = total(unit.claimed) - unit.wanted
+        excess = sum_counts(unit.claimed) - unit.wanted
         for index in list(unit.claimed):
             if excess <= 0:
                 return
@@ -385,5 +387,5 @@ class Granting:
         if request is None:
             return next((unit for unit in rivals if unit.number == MASTER), None)
         if request not in requests:
-            raise invalid_result(self._matcher, "choose", request, "one of the requests that it was given, or None")
+            raise build_result_error(self._matcher, "choose", request, "one of the requests that it was given, or None")
         return units[requests.index(request)]

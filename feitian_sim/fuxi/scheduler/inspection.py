@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.fuxi.resources import Vector
-from feitian_sim.fuxi.scheduler.allocations import MASTER, UNADMITTED, Accounting, App, Machine, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, UNADMITTED, Accounting, App, Machine, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.backfill import Backfill
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.master_limit import MasterLimit
@@ -70,7 +70,7 @@ class SchedulerView:
         is_pending = self._backfill.is_cycle_pending or self._backfill.is_backfill_pending
         held_by = "cycle" if is_pending else "order" if self._is_strict else ""
         for unit in self._tree.list_waiting():
-            room = unit.group.room(unit.shape)
+            room = unit.group.count_room(unit.shape)
             machines = self._accounting.machines if unit.avoid else ()
             avoid = tuple(machine.index for machine in machines if unit.avoid >> machine.index & 1)
             yield Waiting(
@@ -79,7 +79,7 @@ class SchedulerView:
                 group=unit.group.name,
                 vector=unit.shape.vector,
                 room=-1 if room is None else room,
-                unclaimed=unit.wanted - total(unit.claimed),
+                unclaimed=unit.wanted - sum_counts(unit.claimed),
                 avoid=avoid,
                 wanted=unit.wanted,
                 since_ns=unit.since_ns,
@@ -87,7 +87,7 @@ class SchedulerView:
                 held_by="master-share" if unit.queue == UNADMITTED else held_by,
             )
 
-    def groups(self) -> Iterator[tuple[str, Vector, Vector, Vector]]:
+    def list_groups(self) -> Iterator[tuple[str, Vector, Vector, Vector]]:
         """Yield (name, usage excluding pending releases, reservations, minimum) for each quota group."""
         for group in self._groups:
             stays = tuple(used - back for used, back in zip(group.used, group.returning, strict=True))
@@ -97,7 +97,7 @@ class SchedulerView:
         """Return a machine's unreserved resources that are free or are being released."""
         return self._accounting.machines[machine].predict_free()
 
-    def capacities(self) -> dict[int, Vector]:
+    def collect_capacities(self) -> dict[int, Vector]:
         """Return the capacity of each machine on which resources may be granted."""
         return {
             machine.index: machine.capacity for machine in self._accounting.machines if machine.up and not machine.closed
@@ -107,11 +107,11 @@ class SchedulerView:
         """Return the number of machines that are lost or have not reported."""
         return sum(not machine.up for machine in self._accounting.machines)
 
-    def units(self) -> list[Unit]:
+    def list_units(self) -> list[Unit]:
         """Return the records of all resource units. The caller must not change them."""
         return [unit for app in self._apps.values() for unit in app.units.values()]
 
-    def machine(self, index: int) -> Machine:
+    def get_machine(self, index: int) -> Machine:
         """Return the record of a machine. The caller must not change it."""
         return self._accounting.machines[index]
 
@@ -122,7 +122,7 @@ class SchedulerView:
         for unit in of.units:
             if unit.number != MASTER and machine in unit.held:
                 group = amounts.setdefault(unit.group.name, [0] * len(of.capacity))
-                count = total(unit.held) if with_gangs and unit.is_gang else unit.held[machine]
+                count = sum_counts(unit.held) if with_gangs and unit.is_gang else unit.held[machine]
                 add(group, unit.shape, count - unit.requested.get(machine, 0))
         return {name: tuple(amount) for name, amount in amounts.items()}
 
@@ -235,7 +235,7 @@ def _check_unit(unit: Unit) -> None:
         f"{name}: more is reclaimed than it holds: {unit.requested} of {unit.held}"
     )
     assert sum(unit.claimed.values()) <= unit.wanted, f"{name}: more is reserved for it than it wants"
-    assert not unit.is_gang or total(unit.claimed) in (0, unit.wanted), f"{name}: only a part of its gang is claimed"
+    assert not unit.is_gang or sum_counts(unit.claimed) in (0, unit.wanted), f"{name}: only a part of its gang is claimed"
 
 
 def _sum(units: list[Unit], group: Group, *columns: str) -> list[int]:

@@ -35,7 +35,7 @@ class Queue:
 
 def can_grant(unit: Unit, machine: Machine) -> bool:
     """Return whether ``machine`` and the quota of ``unit`` have room for one more of its processes."""
-    room = unit.group.room(unit.shape)
+    room = unit.group.count_room(unit.shape)
     return (room is None or room > 0) and machine.fit(unit.shape, machine.open_free()) > 0
 
 
@@ -104,33 +104,33 @@ class LocalityTree:
                 if unit.wanted and self._top + unit.queue in unit.entries:
                     self.queues[unit.queue].wait_queues[self._queue_key(unit)].on_usage_decreased(unit)
 
-    def best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
+    def find_best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
         """Return (request, locality level) for the next request to serve on ``machine``, or None."""
         if not self.queues[ELASTIC].wait_queues:
             return None
         free = machine.open_free()
         if self._several_groups:
-            found = self._best_for(machine, bit, free, self._limit_to_minimum)
+            found = self._find_best_within(machine, bit, free, self._limit_to_minimum)
             if found is not None:
                 return found
-        return self._best_for(machine, bit, free, self._limit_to_maximum)
+        return self._find_best_within(machine, bit, free, self._limit_to_maximum)
 
     def list_rivals(self, first: Unit, machine: Machine) -> list[Unit]:
         """Return the other requests that fit on ``machine`` and equal ``first`` by quota and priority, in order."""
-        rank = self.precedence(first)[:2]
+        rank = self.compute_precedence(first)[:2]
         rivals = [
             unit
             for unit in self.list_waiting_in(ELASTIC)
             if unit is not first and unit.wanted and not unit.avoid >> machine.index & 1
-            if can_grant(unit, machine) and self.precedence(unit)[:2] == rank
+            if can_grant(unit, machine) and self.compute_precedence(unit)[:2] == rank
         ]
-        rivals.sort(key=self.precedence)
+        rivals.sort(key=self.compute_precedence)
         rivals.sort(
             key=lambda unit: (machine.index not in unit.preferred_machines, machine.rack not in unit.preferred_racks)
         )
         return rivals
 
-    def best_anywhere(
+    def find_best_anywhere(
         self, with_room: Callable[[Shape], int], maximum: Sequence[int], group: Group | None, queue: int = ELASTIC
     ) -> Unit | None:
         """Return the first waiting request that fits on some machine and needs at most ``maximum`` resources.
@@ -149,7 +149,7 @@ class LocalityTree:
             first: _Standing | None = None
             for wait_queue in wait_queues:
                 within = limit(wait_queue.group, maximum)
-                unit = wait_queue.best(within, 0, with_room) if within is not None else None
+                unit = wait_queue.find_best(within, 0, with_room) if within is not None else None
                 if unit is not None:
                     standing = self._rank(unit, CLUSTER)
                     if first is None or standing < first:
@@ -158,11 +158,11 @@ class LocalityTree:
                 return best
         return None
 
-    def first(self, queue: int, group: Group | None = None) -> Unit | None:
+    def find_first(self, queue: int, group: Group | None = None) -> Unit | None:
         """Return the first request in a queue of the cluster for which its quota has room, whether it fits or not."""
-        return self.best_anywhere(lambda shape: -1, self._totals, group, queue)
+        return self.find_best_anywhere(lambda shape: -1, self._totals, group, queue)
 
-    def precedence(self, unit: Unit) -> tuple[Any, ...]:
+    def compute_precedence(self, unit: Unit) -> tuple[Any, ...]:
         """Return the sort key of a waiting request; the smallest key is served first."""
         guaranteed = not self._several_groups or unit.group.count_guaranteed(unit.shape) > 0
         return (not guaranteed, *self._rank(unit, CLUSTER))
@@ -175,9 +175,9 @@ class LocalityTree:
     def list_waiting_in(self, queue: int) -> Iterator[Unit]:
         """Yield the requests in one queue of the cluster."""
         for wait_queue in self.queues[queue].wait_queues.values():
-            yield from wait_queue.units()
+            yield from wait_queue.list_units()
 
-    def _best_for(
+    def _find_best_within(
         self,
         machine: Machine,
         bit: int,
@@ -192,7 +192,7 @@ class LocalityTree:
                 continue
             for wait_queue in queue.wait_queues.values():
                 within = limit(wait_queue.group, free)
-                unit = wait_queue.best(within, bit) if within is not None else None
+                unit = wait_queue.find_best(within, bit) if within is not None else None
                 if unit is not None:
                     standing = self._rank(unit, queue.level)
                     if first is None or standing < first:
@@ -200,12 +200,12 @@ class LocalityTree:
         return best
 
     def _rank(self, unit: Unit, level: int) -> _Standing:
-        return (-unit.priority, level, self.key(unit), unit.turn)
+        return (-unit.priority, level, self.compute_fairness_key(unit), unit.turn)
 
-    def key(self, unit: Unit) -> float:
+    def compute_fairness_key(self, unit: Unit) -> float:
         """The fairness key of the party of ``unit``."""
         if self._order.shifting:
-            return self._order.key(unit.party)
+            return self._order.get_key(unit.party)
         return self.policy.key(unit.party) if self._compared else 0.0
 
     @staticmethod
@@ -226,7 +226,7 @@ class LocalityTree:
             return free
         binds = False
         within = []
-        for there, allowed in zip(free, group.below_maximum(), strict=True):
+        for there, allowed in zip(free, group.compute_room_below_maximum(), strict=True):
             if allowed < there:
                 binds = True
                 there = allowed

@@ -52,8 +52,8 @@ class MasterLimit:
 
     def admit_next(self) -> Unit | None:
         """Admit the first waiting job for which there is room, and return its master."""
-        heads = [master for group in self.used_by if (master := self._tree.first(UNADMITTED, group)) is not None]
-        master = min(filter(self._has_room, heads), key=self._tree.precedence, default=None)
+        heads = [master for group in self.used_by if (master := self._tree.find_first(UNADMITTED, group)) is not None]
+        master = min(filter(self._has_room, heads), key=self._tree.compute_precedence, default=None)
         if master is not None:
             self.admit(master.app)
         return master

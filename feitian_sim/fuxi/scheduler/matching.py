@@ -7,7 +7,7 @@ from typing import Literal
 
 from feitian_sim.fuxi.progress import TRACK_INSTANCES, JobProgress
 from feitian_sim.fuxi.resources import Vector
-from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Unit, sum_counts
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.components import Component
 
@@ -94,7 +94,7 @@ def describe_request(unit: Unit, machine: Machine) -> Request:
         vector=unit.shape.vector,
         priority=unit.priority,
         wanted=unit.wanted,
-        held=total(unit.held),
+        held=sum_counts(unit.held),
         held_here=unit.held.get(machine.index, 0),
         submitted_s=unit.app.submitted_ns / SECOND,
         waits_since_s=unit.since_ns / SECOND,

@@ -20,8 +20,17 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from heapq import heappop, heappush
 
-from feitian_sim.fuxi.scheduler.allocations import MASTER, UNADMITTED, Accounting, Machine, Moves, Reason, Unit, total
-from feitian_sim.fuxi.scheduler.free_index import Shape, machines_of
+from feitian_sim.fuxi.scheduler.allocations import (
+    MASTER,
+    UNADMITTED,
+    Accounting,
+    Machine,
+    Moves,
+    Reason,
+    Unit,
+    sum_counts,
+)
+from feitian_sim.fuxi.scheduler.free_index import Shape, list_machines_in_mask
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.matching import Offer, Request, describe_machine, describe_request
 from feitian_sim.fuxi.scheduler.preemption_round import Claim, PreemptionRound, has_room
@@ -29,7 +38,7 @@ from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy, Victim
 from feitian_sim.fuxi.scheduler.victim_search import NO_VICTIM, Cost, Victims, VictimSearch
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 
 #: Number of machines evaluated before the cheapest of them is chosen.
 _AT_A_TIME = 256
@@ -90,7 +99,7 @@ class Preemption(Component):
         # The highest priority for which nothing was found; then there is nothing for a lower one either.
         vain: dict[tuple[Reason, Group, Shape], int] = {}
         waiting = sorted(
-            (unit for unit in self._tree.list_waiting() if unit.queue != UNADMITTED), key=self._tree.precedence
+            (unit for unit in self._tree.list_waiting() if unit.queue != UNADMITTED), key=self._tree.compute_precedence
         )
         if self._accounting.requested and any(True for unit in waiting for _ in self._list_rights(unit)):
             self._withdraw(moves, touched)
@@ -101,7 +110,7 @@ class Preemption(Component):
             for reason in self._list_rights(unit):
                 if is_barred and reason == "preempted":
                     continue
-                left = unit.wanted - total(unit.claimed)
+                left = unit.wanted - sum_counts(unit.claimed)
                 same = (reason, unit.group, unit.shape)
                 if not left or vain.get(same, unit.priority - 1) >= unit.priority:
                     continue
@@ -114,7 +123,7 @@ class Preemption(Component):
                 self._displace(unit, left, reason, search, pending)
                 if search.exhausted:
                     vain[same] = unit.priority
-            is_barred |= unit is barrier and total(unit.claimed) < unit.wanted
+            is_barred |= unit is barrier and sum_counts(unit.claimed) < unit.wanted
             is_barred |= is_behind_barrier and is_next_barrier(unit)
             is_behind_barrier |= unit is barrier
         chosen = pending.count_borrowers()
@@ -127,7 +136,7 @@ class Preemption(Component):
         pending = PreemptionRound(self._accounting)
         for master in masters:
             search = _Search(self._list_places(master, "preempted", {}))
-            self._displace(master, master.wanted - total(master.claimed), "preempted", search, pending)
+            self._displace(master, master.wanted - sum_counts(master.claimed), "preempted", search, pending)
         return list(pending.commit(moves))
 
     def _withdraw(self, moves: Moves, touched: dict[Machine, None]) -> None:
@@ -146,18 +155,18 @@ class Preemption(Component):
 
     def _displace_for_gang(self, gang: Unit, reason: Reason, pending: PreemptionRound) -> None:
         """Claim room for all of ``gang``, free resources first, or for none of it."""
-        left = gang.wanted - total(gang.claimed)
+        left = gang.wanted - sum_counts(gang.claimed)
         if reason == "quota" and gang.group.count_entitled(gang.shape) < left:
             return
         trial = PreemptionRound(self._accounting)
         claim = Claim(gang, reason)
         for machine in filter(claim.accepts, self._accounting.machines):
-            while left and has_room(machine, gang.shape) and max(gang.group.over_maximum(gang.shape)) <= 0:
+            while left and has_room(machine, gang.shape) and max(gang.group.compute_excess_over_maximum(gang.shape)) <= 0:
                 trial.claim(claim, machine)
                 left -= 1
         self._displace(gang, left, reason, _Search(self._list_places(gang, reason, {})), trial)
         self._reported += 1
-        if total(gang.claimed) == gang.wanted:
+        if sum_counts(gang.claimed) == gang.wanted:
             pending.merge(trial)
         else:
             trial.roll_back()
@@ -165,7 +174,7 @@ class Preemption(Component):
     def _displace(self, unit: Unit, left: int, reason: Reason, search: _Search, pending: PreemptionRound) -> None:
         """Preempt other processes and reserve their resources for up to ``left`` more processes of ``unit``."""
         avoided: list[_Plan] = []
-        while left and (before := search.cheapest(lambda machine: self._plan(unit, machine, reason))) is not None:
+        while left and (before := search.pop_cheapest(lambda machine: self._plan(unit, machine, reason))) is not None:
             if unit.avoid >> before.machine.index & 1:
                 avoided.append(before)
                 continue
@@ -195,14 +204,14 @@ class Preemption(Component):
         kind = (reason, unit.group, unit.priority if reason == "preempted" else 0)
         found = known.get(kind)
         if found is None:
-            found = known[kind] = self._victims_by_priority(unit, reason)
+            found = known[kind] = self._group_by_victim_priority(unit, reason)
         for priority in sorted(found):
-            for index in machines_of(found[priority]):
+            for index in list_machines_in_mask(found[priority]):
                 yield priority, self._accounting.machines[index]
 
-    def _victims_by_priority(self, unit: Unit, reason: Reason) -> dict[int, int]:
+    def _group_by_victim_priority(self, unit: Unit, reason: Reason) -> dict[int, int]:
         """Group the machines into bit sets, keyed by the lowest priority that can be preempted on each machine."""
-        found: dict[int, int] = {}
+        machines_by_priority: dict[int, int] = {}
         for machine in self._accounting.machines:
             if not machine.up or machine.closed:
                 continue
@@ -214,8 +223,8 @@ class Preemption(Component):
                 if (lowest is None or other.priority < lowest) and self._may_go(unit, other, reason):
                     lowest = other.priority
             if lowest is not None:
-                found[lowest] = found.get(lowest, 0) | 1 << machine.index
-        return found
+                machines_by_priority[lowest] = machines_by_priority.get(lowest, 0) | 1 << machine.index
+        return machines_by_priority
 
     @staticmethod
     def _may_go(unit: Unit, other: Unit, reason: Reason) -> bool:
@@ -240,7 +249,9 @@ class Preemption(Component):
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):
             if machine.index in other.held and other.shape.needs and self._may_go(unit, other, reason):
-                ranked.append((other.priority, self._policy.rank(_victim(other, machine, arrival)), -arrival, other))
+                ranked.append(
+                    (other.priority, self._policy.rank(_create_victim(other, machine, arrival)), -arrival, other)
+                )
         ranked.sort(key=lambda line: line[:3])
         units = [line[3] for line in ranked]
         return self._ask_for_victims(unit, machine, units) if self._is_custom and units else units
@@ -249,7 +260,7 @@ class Preemption(Component):
         unit_of = {describe_request(other, machine): other for other in others}
         victims = self.choose_victims(describe_request(unit, machine), describe_machine(machine), list(unit_of))
         if not isinstance(victims, list) or not all(victim in unit_of for victim in victims):
-            raise invalid_result(self, "choose_victims", victims, "a list of some of the victims that it was given")
+            raise build_result_error(self, "choose_victims", victims, "a list of some of the victims that it was given")
         return sorted((unit_of[victim] for victim in dict.fromkeys(victims)), key=lambda other: other.priority)
 
 
@@ -272,13 +283,13 @@ class _Search:
         heappush(self._plans, (plan.cost, plan.machine.index, next(self._serials), plan))
         self.exhausted = False
 
-    def cheapest(self, plan_for: Callable[[Machine], _Plan | None]) -> _Plan | None:
+    def pop_cheapest(self, plan_for: Callable[[Machine], _Plan | None]) -> _Plan | None:
         """Take the cheapest plan; None when there is none."""
         while not (self._plans and self._plans[0][-1].is_acceptable(self._priority)):
-            some = list(itertools.islice(self._machines, _AT_A_TIME))
-            if not some:
+            batch = list(itertools.islice(self._machines, _AT_A_TIME))
+            if not batch:
                 break
-            for priority, machine in some:
+            for priority, machine in batch:
                 self._priority = priority
                 if (plan := plan_for(machine)) is not None:
                     self.push(plan)
@@ -286,9 +297,10 @@ class _Search:
         return None if self.exhausted else heappop(self._plans)[-1]
 
 
-def _victim(unit: Unit, machine: Machine, arrival: int) -> Victim:
+def _create_victim(unit: Unit, machine: Machine, arrival: int) -> Victim:
     share = max(
-        amount / there if there else 0.0 for amount, there in zip(unit.shape.vector, machine.capacity, strict=True)
+        amount / capacity if capacity else 0.0
+        for amount, capacity in zip(unit.shape.vector, machine.capacity, strict=True)
     )
     held = unit.held[machine.index]
     app = unit.app

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 
-from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Reason, Unit, total
-from feitian_sim.fuxi.scheduler.free_index import Shape, machines_of
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Reason, Unit, sum_counts
+from feitian_sim.fuxi.scheduler.free_index import Shape, list_machines_in_mask
 from feitian_sim.fuxi.scheduler.quota import Group, add
 
 
@@ -49,9 +49,9 @@ def _list_substitutes(victim: _Victim) -> list[Unit]:
     unit = victim.unit
     machine = victim.machine
     lower = [other for other in machine.units if other.priority < unit.priority and other.group is unit.group]
-    if not lower or len(victim.counts) > 1 or (machine.gpu_of(unit) and machine.has_shared_gpus()):
+    if not lower or len(victim.counts) > 1 or (machine.get_gpu_demand(unit) and machine.has_shared_gpus()):
         return []
-    freed = tuple(total(victim.counts) * amount for amount in unit.shape.vector)
+    freed = tuple(sum_counts(victim.counts) * amount for amount in unit.shape.vector)
     missing = list(freed)
     substitutes = []
     for other in sorted(lower, key=lambda candidate: candidate.priority):
@@ -125,7 +125,7 @@ class PreemptionRound:
     def _spare_victims(self) -> bool:
         """Try to spare each victim, the most valuable first; return whether any was spared."""
         victims = list(reversed(self._victims))
-        victims.sort(key=lambda victim: (-victim.unit.priority, -total(victim.counts)))
+        victims.sort(key=lambda victim: (-victim.unit.priority, -sum_counts(victim.counts)))
         needed: set[tuple[Unit, Machine]] = set()
         for victim in victims:
             if (victim.unit, victim.machine) not in needed and self._spare(victim):
@@ -170,7 +170,7 @@ class PreemptionRound:
         for dimension, amount in victim.unit.shape.needs:
             if not group.claimed[dimension]:
                 continue
-            with_victim = planned[dimension] + amount * total(victim.counts)
+            with_victim = planned[dimension] + amount * sum_counts(victim.counts)
             if group.maximum is not None and with_victim > group.maximum[dimension]:
                 return True
             loses_right = group in self._entitled and planned[dimension] <= group.minimum[dimension] < with_victim
@@ -202,7 +202,7 @@ class PreemptionRound:
 
     def _place(self, claim: Claim, preferred: Machine, trial: PreemptionRound) -> bool:
         shape = claim.unit.shape
-        for index in chain([preferred.index], machines_of(self._room[shape])):
+        for index in chain([preferred.index], list_machines_in_mask(self._room[shape])):
             machine = self._accounting.machines[index]
             if claim.accepts(machine) and has_room(machine, shape):
                 trial.claim(claim, machine)

@@ -108,13 +108,13 @@ class Group:
         """Whether ``user`` may run applications in this group."""
         return not self.users or user in self.users
 
-    def room(self, shape: Shape) -> int | None:
+    def count_room(self, shape: Shape) -> int | None:
         """Return how many more processes of ``shape`` the maximum quota allows, or None if unlimited."""
         if self.maximum is None:
             return None
-        return shape.fit(self.below_maximum())
+        return shape.fit(self.compute_room_below_maximum())
 
-    def below_maximum(self) -> list[int]:
+    def compute_room_below_maximum(self) -> list[int]:
         """Return what the group may still be granted, per dimension. It must have a maximum."""
         assert self.maximum is not None
         amounts = zip(self.maximum, self.used, self.firm_claims, strict=True)
@@ -132,9 +132,9 @@ class Group:
 
     def over_minimum(self) -> bool:
         """Whether the group exceeds its minimum quota in any dimension, excluding resources being released."""
-        return max(self.above_minimum()) > 0
+        return max(self.compute_usage_above_minimum()) > 0
 
-    def above_minimum(self) -> list[int]:
+    def compute_usage_above_minimum(self) -> list[int]:
         """Return the usage above the minimum quota per dimension, excluding resources being released."""
         return [used - back - sure for used, back, sure in zip(self.used, self.returning, self.minimum, strict=True)]
 
@@ -152,7 +152,7 @@ class Group:
         """Return how many more processes of ``shape`` fit within the minimum quota, beside the planned usage."""
         return shape.fit([minimum - used for minimum, used in zip(self.minimum, self.predict_use(), strict=True)])
 
-    def over_maximum(self, shape: Shape) -> list[int]:
+    def compute_excess_over_maximum(self, shape: Shape) -> list[int]:
         """Return by how much one more process of ``shape`` would exceed the maximum quota; <= 0 if it fits."""
         over = [0] * len(self.used)
         if self.maximum is not None:
@@ -163,7 +163,7 @@ class Group:
 
     def is_overbooked(self, shape: Shape) -> bool:
         """Whether the planned usage exceeds the maximum in a resource that ``shape`` needs."""
-        over = self.over_maximum(shape)
+        over = self.compute_excess_over_maximum(shape)
         return any(over[dimension] > amount for dimension, amount in shape.needs)
 
     def check(self) -> None:
@@ -177,7 +177,7 @@ class Group:
                 )
 
 
-def groups_of(configs: Sequence[QuotaGroupConfig], dimensions: int) -> dict[str, Group]:
+def build_groups(configs: Sequence[QuotaGroupConfig], dimensions: int) -> dict[str, Group]:
     """Build the quota groups by name; if none is configured, one group admits all users and owns the cluster."""
     if not configs:
         configs = (QuotaGroupConfig(name=DEFAULT, minimum=1.0),)

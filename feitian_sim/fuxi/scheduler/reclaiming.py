@@ -18,7 +18,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from heapq import heapify, heappop, heappush, heapreplace
 
-from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, App, Machine, Moves, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, App, Machine, Moves, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.fairness import FairnessPolicy, Party
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.fuxi.scheduler.quota import Group, add
@@ -29,11 +29,11 @@ def reclaim(
     accounting: Accounting, policy: FairnessPolicy, apps: Iterable[App], waiting: Iterable[Unit], moves: Moves
 ) -> list[Machine]:
     """Reclaim resources for requests below their fair share; return the machines with new reservations."""
-    needs = [(unit, left) for unit in waiting if (left := unit.wanted - total(unit.claimed))]
+    needs = [(unit, left) for unit in waiting if (left := unit.wanted - sum_counts(unit.claimed))]
     if not needs:
         return []
     giving = _Reclaimable(accounting, policy, apps, moves)
-    takers = [(-unit.priority, giving.key(unit, 0), unit.turn, unit, left) for unit, left in needs]
+    takers = [(-unit.priority, giving.predict_key(unit, 0), unit.turn, unit, left) for unit, left in needs]
     heapify(takers)
     touched: dict[Machine, None] = {}
     while takers:
@@ -42,7 +42,7 @@ def reclaim(
         # If there is nothing for it now, there is nothing later: it becomes no poorer, and the others no richer.
         if machine is not None:
             touched[machine] = None
-            heappush(takers, (-unit.priority, giving.key(unit, 0), turn, unit, left - 1))
+            heappush(takers, (-unit.priority, giving.predict_key(unit, 0), turn, unit, left - 1))
     return list(touched)
 
 
@@ -60,7 +60,9 @@ class _Reclaimable:
         self._keys: dict[Party, dict[tuple[Shape, int], float]] = {}
         units = (unit for app in apps for unit in app.units.values())
         self._givers = [
-            (-self.key(unit, -1), unit.turn, unit) for unit in units if (unit.held or unit.claimed) and _can_give(unit)
+            (-self.predict_key(unit, -1), unit.turn, unit)
+            for unit in units
+            if (unit.held or unit.claimed) and _can_give(unit)
         ]
         heapify(self._givers)
         #: Machines on which there is nothing for a party's units of a shape and a priority, as bits.
@@ -68,7 +70,7 @@ class _Reclaimable:
         #: The machine of the last reservation, on which there may be room for more.
         self._latest = 0
 
-    def key(self, unit: Unit, count: int) -> float:
+    def predict_key(self, unit: Unit, count: int) -> float:
         """Return the fairness key that ``unit``'s owner would have with ``count`` more of its processes.
 
         All pending reservations and reclaims are treated as completed.
@@ -80,7 +82,7 @@ class _Reclaimable:
         if key is None:
             use = _predict_use(unit.party)
             add(use, unit.shape, count)
-            key = keys[unit.shape, count] = self._key(unit.party, use)
+            key = keys[unit.shape, count] = self._compute_key(unit.party, use)
         return key
 
     def _list_places(self, unit: Unit) -> int:
@@ -92,7 +94,7 @@ class _Reclaimable:
             places = self._places[unit] = places & self._accounting.index.open
         return places
 
-    def _key(self, party: Party, use: list[int]) -> float:
+    def _compute_key(self, party: Party, use: list[int]) -> float:
         used, party.used = party.used, use
         try:
             return self._policy.key(party)
@@ -104,15 +106,15 @@ class _Reclaimable:
 
         Returns None if no application, user or quota group with a larger share can give up resources.
         """
-        minimum = self.key(unit, 1)
-        if minimum == self.key(unit, 0):
+        minimum = self.predict_key(unit, 1)
+        if minimum == self.predict_key(unit, 0):
             # The key does not depend on the use: parties with equal keys would reclaim from each other for ever.
             minimum = math.nextafter(minimum, math.inf)
         aside = []
         machine = None
         while self._givers and machine is None:
             before, turn, other = self._givers[0]
-            kept = -self.key(other, -1)
+            kept = -self.predict_key(other, -1)
             if kept != before:
                 # The others' keys only fall.
                 heapreplace(self._givers, (kept, turn, other))
@@ -173,19 +175,19 @@ class _Reclaimable:
             return None, False
         ending = machine.count_ending()
         short = machine.compute_shortfall(unit.shape, ending)
-        over = unit.group.over_maximum(unit.shape)
+        over = unit.group.compute_excess_over_maximum(unit.shape)
         spare = {unit.group: over}
         uses: dict[Party, list[int]] = {}
         given: dict[Unit, int] = {}
         for other in self._list_donors(unit, first, machine) if max(*short, *over) > 0 else ():
-            above = spare.get(other.group) or spare.setdefault(other.group, other.group.above_minimum())
+            above = spare.get(other.group) or spare.setdefault(other.group, other.group.compute_usage_above_minimum())
             is_first = other.party not in uses
             use = uses.get(other.party) or uses.setdefault(other.party, _predict_use(other.party))
             for _ in range(_count_staying(other, machine) + _count_claims(other, unit, machine)):
                 if not _relieves(other, unit, short, over):
                     break
                 add(use, other.shape, -1)
-                key, is_first = self.key(other, -1) if is_first else self._key(other.party, use), False
+                key, is_first = self.predict_key(other, -1) if is_first else self._compute_key(other.party, use), False
                 if key < minimum or (other.group is not unit.group and not _may_take(unit, other, above)):
                     add(use, other.shape, 1)
                     break
@@ -193,7 +195,7 @@ class _Reclaimable:
                     short[dimension] -= amount
                     above[dimension] -= amount
                 given[other] = given.get(other, 0) + 1
-                if machine.gpu_of(unit):
+                if machine.get_gpu_demand(unit):
                     ending[other] = ending.get(other, 0) + 1
                     short = machine.compute_shortfall(unit.shape, ending)
             if max(*short, *over) <= 0:
@@ -213,7 +215,7 @@ class _Reclaimable:
             for other in {**machine.units, **machine.claims}
             if other is not first and _can_give(other) and self._may_reclaim(unit, other)
         ]
-        yield from sorted(others, key=lambda donor: -self.key(donor, -1))
+        yield from sorted(others, key=lambda donor: -self.predict_key(donor, -1))
 
 
 def _can_give(unit: Unit) -> bool:
@@ -248,7 +250,7 @@ def _count_staying(unit: Unit, machine: Machine) -> int:
 
 def _count_claims(giver: Unit, unit: Unit, machine: Machine) -> int:
     """Return how many reservations of ``giver`` on ``machine`` may go to ``unit``; none where GPUs were assigned."""
-    return 0 if machine.gpu_of(unit) else giver.claimed.get(machine.index, 0)
+    return 0 if machine.get_gpu_demand(unit) else giver.claimed.get(machine.index, 0)
 
 
 def _predict_use(party: Party) -> list[int]:

@@ -17,7 +17,7 @@ from itertools import chain
 
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Unit
-from feitian_sim.fuxi.scheduler.free_index import machines_of
+from feitian_sim.fuxi.scheduler.free_index import list_machines_in_mask
 from feitian_sim.fuxi.scheduler.quota import add
 
 
@@ -35,7 +35,7 @@ def plan_by_estimates(
     """Reserve for ``gang`` what the ``running`` gangs release first; None if they do not release enough."""
     shape, machines = gang.shape, accounting.machines
     usable = accounting.index.open & ~gang.avoid
-    with_room = (machines[index] for index in machines_of(accounting.index.with_room(shape)))
+    with_room = (machines[index] for index in list_machines_in_mask(accounting.index.with_room(shape)))
     then = {
         machine: list(machine.free_after({})) for machine in chain(reserved, with_room) if usable >> machine.index & 1
     }
@@ -78,7 +78,7 @@ def _withhold_rest(
         if count > covered.get(machine, 0):
             left -= count - covered.get(machine, 0)
             coming = released.get(machine) or [0] * len(gang.shape.vector)
-            needed = machine.room_for(gang.shape, count)
+            needed = machine.compute_room_needed(gang.shape, count)
             withheld[machine] = tuple([max(0, amount - back) for amount, back in zip(needed, coming, strict=True)])
     return withheld
 
@@ -95,7 +95,7 @@ def plan_by_draining(accounting: Accounting, unit: Unit, count: int, reserved: I
             if _stays(other):
                 add(room, other.shape, -other.held.get(machine.index, 0))
         if here := min(machine.fit_later(unit.shape, room), count if unit.is_gang else 1):
-            withheld[machine] = tuple(machine.room_for(unit.shape, here))
+            withheld[machine] = tuple(machine.compute_room_needed(unit.shape, here))
             count -= here
             if not count:
                 break
@@ -121,5 +121,5 @@ def _list_emptiest(accounting: Accounting, unit: Unit, reserved: Iterable[Machin
             usable ^= index.bits[machine.index]
             yield machine
     for level in reversed(index.levels):
-        for number in machines_of(level & usable):
+        for number in list_machines_in_mask(level & usable):
             yield accounting.machines[number]

@@ -38,10 +38,15 @@ from feitian_sim.fuxi.scheduler.allocations import (
     Moves,
     Place,
     Unit,
-    total,
+    sum_counts,
 )
 from feitian_sim.fuxi.scheduler.backfill import Backfill
-from feitian_sim.fuxi.scheduler.config import ScheduleConfig, fairness_from, machine_choice_from, preemption_from
+from feitian_sim.fuxi.scheduler.config import (
+    ScheduleConfig,
+    build_fairness_policy,
+    build_machine_choice,
+    build_preemption_policy,
+)
 from feitian_sim.fuxi.scheduler.delay_scheduling import DelayScheduling
 from feitian_sim.fuxi.scheduler.fairness import FairnessPolicy, Party
 from feitian_sim.fuxi.scheduler.fairness.policy import AgeClock
@@ -52,7 +57,7 @@ from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.machine_choice import MachineChoice
 from feitian_sim.fuxi.scheduler.master_limit import MasterLimit
 from feitian_sim.fuxi.scheduler.preemption import Preemption
-from feitian_sim.fuxi.scheduler.quota import DEFAULT, AccessDenied, Group, groups_of
+from feitian_sim.fuxi.scheduler.quota import DEFAULT, AccessDenied, Group, build_groups
 from feitian_sim.fuxi.scheduler.reclaiming import reclaim
 from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy
 from feitian_sim.kernel import SECOND, SimulatedError, Stream, noop
@@ -91,15 +96,15 @@ class Scheduler:
         self._rack_numbers = {rack: number for number, rack in enumerate(dict.fromkeys(p.rack for p in machines))}
         racks = [self._rack_numbers[place.rack] for place in machines]
         width = len(dimensions.names)
-        self._fairness = fairness or fairness_from(config.fairness)
-        self.groups = groups_of(config.groups, width)
+        self._fairness = fairness or build_fairness_policy(config.fairness)
+        self.groups = build_groups(config.groups, width)
         several = len(self.groups) > 1
         self._accounting = Accounting(racks, width, dimensions.gpu)
         self._tree = LocalityTree(racks, self._fairness, several, self._accounting.totals)
-        choice = machine_choice or machine_choice_from(config.machine_choice)
+        choice = machine_choice or build_machine_choice(config.machine_choice)
         self._delay = DelayScheduling(config.machine_wait, config.rack_wait, racks)
         self._granting = Granting(self._accounting, self._tree, choice, stream or Stream(0), racks, several, self._delay)
-        victims = preemption or preemption_from(config.preemption)
+        victims = preemption or build_preemption_policy(config.preemption)
         self._preemption = Preemption.create(self._accounting, self._tree, tuple(self.groups.values()), victims)
         self._preempts = config.preempts
         #: For checkers: called with the moves of each round of preemption, before anything is granted.
@@ -150,7 +155,7 @@ class Scheduler:
             units.append((unit, are_totals or bool(change.preferences)))
         # Serve by priority, then by fairness. What a request does not get now, it waits for in the locality tree.
         if len(units) > 1:
-            units.sort(key=lambda entry: (-entry[0].priority, self._tree.key(entry[0]), entry[0].number))
+            units.sort(key=lambda entry: (-entry[0].priority, self._tree.compute_fairness_key(entry[0]), entry[0].number))
         for unit, preferences_changed in units:
             if unit.wanted:
                 self._serve(unit, moves)
@@ -210,7 +215,7 @@ class Scheduler:
         if self._unadmitted and not self._granting.held:
             self._admit_masters(moves)
             self._backfill.offer_freed(moves, self._delay.now_ns)
-        return moves.all()
+        return moves.list_moves()
 
     def _admit_masters(self, moves: Moves, *, serve: bool = True) -> None:
         while self._unadmitted and (master := self._masters.admit_next()) is not None:
@@ -247,7 +252,7 @@ class Scheduler:
             self.on_preempted(moves)
         self._finish_event(moves)
         self._backfill.run(moves, now_ns)
-        return moves.all()
+        return moves.list_moves()
 
     def _list_lost_masters(self) -> list[Unit]:
         """Return the waiting masters whose workers hold resources. Only such a master can give these back."""
@@ -286,12 +291,12 @@ class Scheduler:
         moves = Moves()
         if self._delay.is_on and (relaxed := self._delay.take_due()):
             self._backfill.invalidate()
-            for unit in sorted(relaxed, key=self._tree.precedence):
+            for unit in sorted(relaxed, key=self._tree.compute_precedence):
                 self._serve(unit, moves)
                 self._tree.settle(unit)
             self._finish_event(moves)
         self._backfill.run(moves, now_ns)
-        return moves.all()
+        return moves.list_moves()
 
     @property
     def next_wait_ns(self) -> int | None:
@@ -390,7 +395,7 @@ class Scheduler:
         if priority != known.priority:
             self._tree.leave(known)
             holding = known.group.holding
-            held = total(known.held)
+            held = sum_counts(known.held)
             holding[known.priority] = holding.get(known.priority, 0) - held
             holding[priority] = holding.get(priority, 0) + held
             known.priority = priority
@@ -636,7 +641,7 @@ class Scheduler:
         """The number of jobs that wait because masters have their maximum share."""
         return sum(wait_queue.live for wait_queue in self._unadmitted.values())
 
-    def holdings(self, app: str) -> dict[tuple[int, int], int]:
+    def count_grants(self, app: str) -> dict[tuple[int, int], int]:
         """Return an application's grants as (unit, machine) -> count, excluding those being released."""
         application = self._apps.get(app)
         units = application.units.values() if application is not None else ()
@@ -649,7 +654,7 @@ class Scheduler:
             for unit in self._accounting.machines[machine].units
         ]
 
-    def vector_on(self, machine: int, app: str, unit: int) -> Vector:
+    def get_unit_vector(self, machine: int, app: str, unit: int) -> Vector:
         """Return the per-process resources of an application's ``unit``; empty if it is not on ``machine``."""
         application = self._apps.get(app)
         request = None if application is None else application.units.get(unit)
@@ -676,7 +681,7 @@ class Scheduler:
         machine_state = self._accounting.machines[machine]
         return tuple([whole - free for whole, free in zip(machine_state.capacity, machine_state.free, strict=True)])
 
-    def capacity(self) -> Vector:
+    def get_total_capacity(self) -> Vector:
         """The capacity of all machines together."""
         return tuple(self._accounting.totals)
 

@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple, TypeAlias
 
-from feitian_sim.fuxi.scheduler.allocations import Machine, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import Machine, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.fuxi.scheduler.quota import Group, add
 
@@ -39,7 +39,7 @@ class Cost(NamedTuple):
 
 def count_processes(unit: Unit) -> int:
     """Return how many processes end if one of ``unit`` is preempted."""
-    return total(unit.held) if unit.is_gang else 1
+    return sum_counts(unit.held) if unit.is_gang else 1
 
 
 class VictimSearch:
@@ -50,7 +50,7 @@ class VictimSearch:
         self._machine = machine
         self._ending = machine.count_ending()
         self._short = machine.compute_shortfall(unit.shape, self._ending)
-        self._over = unit.group.over_maximum(unit.shape)
+        self._over = unit.group.compute_excess_over_maximum(unit.shape)
 
     def suffices(self, victims: Victims) -> bool:
         """Whether the process fits on the machine and within its group's maximum once ``victims`` have ended."""
@@ -94,7 +94,7 @@ class VictimSearch:
         by_group: dict[Group, list[Unit]] = {}
         for other in candidates:
             by_group.setdefault(other.group, []).append(other)
-        if self._unit.group in by_group or (self._machine.gpu_of(self._unit) and self._machine.has_shared_gpus()):
+        if self._unit.group in by_group or (self._machine.get_gpu_demand(self._unit) and self._machine.has_shared_gpus()):
             return False
         return any(
             sum(self._bound_freed(units, dimension, may_break_guarantee) for units in by_group.values()) < short
@@ -106,7 +106,7 @@ class VictimSearch:
         """Return an upper bound of what ``units`` of one group may free in ``dimension``: a fractional knapsack."""
         gains = [other.shape.vector[dimension] * self._count_here(other) for other in units]
         bound = 0
-        for borrowed_in, borrowed in enumerate(units[0].group.above_minimum()):
+        for borrowed_in, borrowed in enumerate(units[0].group.compute_usage_above_minimum()):
             if borrowed <= 0:
                 continue
             losses = [other.shape.vector[borrowed_in] * count_processes(other) for other in units]
@@ -183,7 +183,7 @@ class VictimSearch:
             add(short, other.shape, -count * self._count_here(other))
             if other.group is unit.group and unit.group.maximum is not None:
                 add(over, other.shape, -count * count_processes(other))
-        if victims and self._machine.gpu_of(unit):
+        if victims and self._machine.get_gpu_demand(unit):
             # Shares of different GPUs do not add up.
             ending = Counter({other: count * self._count_here(other) for other, count in victims.items()})
             short = self._machine.compute_shortfall(unit.shape, ending + Counter(self._ending))
@@ -195,7 +195,7 @@ class VictimSearch:
         for other, count in victims.items():
             if other.group is not self._unit.group:
                 if other.group not in borrowed:
-                    borrowed[other.group] = other.group.above_minimum()
+                    borrowed[other.group] = other.group.compute_usage_above_minimum()
                 add(borrowed[other.group], other.shape, -count * count_processes(other))
         return borrowed
 

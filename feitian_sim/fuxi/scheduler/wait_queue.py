@@ -19,7 +19,7 @@ from heapq import heapify, heappop, heappush, heapreplace
 
 from feitian_sim.fuxi.scheduler.allocations import Entry, Unit
 from feitian_sim.fuxi.scheduler.fairness import Party
-from feitian_sim.fuxi.scheduler.free_index import Shape, machines_of
+from feitian_sim.fuxi.scheduler.free_index import Shape, list_machines_in_mask
 from feitian_sim.fuxi.scheduler.quota import Group
 
 #: The place of a unit in its wait queue: negated priority, the party's key, its turn.
@@ -43,17 +43,17 @@ class Order:
         #: Changes when all keys do, because the cluster has become larger or smaller.
         self.epoch = 0
 
-    def key(self, party: Party) -> float:
+    def get_key(self, party: Party) -> float:
         """Return the cached fairness key of an application, user or quota group, recomputing it if stale."""
         if party.known is None or party.epoch != self.epoch:
             party.known = self._policy_key(party)
             party.epoch = self.epoch
         return party.known
 
-    def entry(self, unit: Unit) -> Entry:
+    def create_entry(self, unit: Unit) -> Entry:
         """Create a heap entry for a waiting request."""
         self.serial += 1
-        key = self.key(unit.party) if self.shifting else 0.0
+        key = self.get_key(unit.party) if self.shifting else 0.0
         return (-unit.priority, key, unit.turn, self.serial, unit)
 
 
@@ -78,7 +78,7 @@ class ShapeQueue:
         entry[4].entries[self.node] = entry
         heappush(self.heap, entry)
 
-    def head(self, order: Order) -> Entry | None:
+    def peek_head(self, order: Order) -> Entry | None:
         """Return the heap entry of the first request, or None if the queue is empty."""
         heap, node = self.heap, self.node
         while heap:
@@ -88,7 +88,7 @@ class ShapeQueue:
                 heappop(heap)
                 continue
             if order.shifting:
-                key = order.key(unit.party)
+                key = order.get_key(unit.party)
                 if key != entry[1]:
                     entry = (entry[0], key, entry[2], entry[3], unit)
                     unit.entries[node] = entry
@@ -98,25 +98,25 @@ class ShapeQueue:
             return entry
         return None
 
-    def first(self, order: Order, places: int) -> Entry | None:
+    def find_first(self, order: Order, places: int) -> Entry | None:
         """Return the entry of the first request that accepts at least one machine in the bit set ``places``."""
-        entry = self.head(order)
+        entry = self.peek_head(order)
         if entry is None or not entry[4].avoid or places & ~entry[4].avoid:
             return entry
-        aside: list[Entry] = []
+        skipped_entries: list[Entry] = []
         while entry is not None and not places & ~entry[4].avoid:
-            aside.append(heappop(self.heap))
-            entry = self.head(order)
-        for skipped in aside:
+            skipped_entries.append(heappop(self.heap))
+            entry = self.peek_head(order)
+        for skipped in skipped_entries:
             heappush(self.heap, skipped)
         return entry
 
     def scan_for_first(self, order: Order, places: int) -> Entry | None:
         """Like ``first``, but scan all requests, for heaps whose keys are not kept up to date."""
-        fresh = [order.entry(unit) for unit in self.units() if not unit.avoid or places & ~unit.avoid]
+        fresh = [order.create_entry(unit) for unit in self.list_units() if not unit.avoid or places & ~unit.avoid]
         return min(fresh, default=None)
 
-    def units(self) -> Iterator[Unit]:
+    def list_units(self) -> Iterator[Unit]:
         """Yield all queued requests in an arbitrary but deterministic order."""
         for entry in self.heap:
             if entry[4].entries.get(self.node) is entry:
@@ -125,8 +125,8 @@ class ShapeQueue:
     def renew(self, order: Order) -> None:
         """Recompute all sort keys and rebuild the heap."""
         fresh = []
-        for unit in list(self.units()):
-            unit.entries[self.node] = entry = order.entry(unit)
+        for unit in list(self.list_units()):
+            unit.entries[self.node] = entry = order.create_entry(unit)
             fresh.append(entry)
         heapify(fresh)
         self.heap = fresh
@@ -207,16 +207,16 @@ class WaitQueue:
             if 2 * len(self._sorted) + self._few < len(self._queues):
                 self._close_empty()
         elif self._exact:
-            entry = queue.head(self._order)
+            entry = queue.peek_head(self._order)
             self._set_rank(queue, entry and entry[:3])
 
     def on_usage_decreased(self, unit: Unit) -> None:
         """Move a request forward in the queue if its application's fairness key has decreased."""
         queue = self._used[unit.shape]
-        if self._order.key(unit.party) < unit.entries[self.node][1]:
+        if self._order.get_key(unit.party) < unit.entries[self.node][1]:
             self._push(queue, unit)
 
-    def best(self, limit: Sequence[int], place: int, room: Callable[[Shape], int] | None = None) -> Unit | None:
+    def find_best(self, limit: Sequence[int], place: int, room: Callable[[Shape], int] | None = None) -> Unit | None:
         """Return the first request that fits within ``limit`` and accepts the machine whose bit is set in ``place``.
 
         If ``room`` is given, the request must instead accept at least one of the machines that ``room`` returns for its
@@ -225,36 +225,40 @@ class WaitQueue:
         if self.epoch != self._order.epoch:
             self._renew()
         if not self._exact:
-            return self._best_of(self._queues, limit, place, room)
+            return self._find_best_among(self._queues, limit, place, room)
         if len(self._queues) <= self._few:
-            return self._in_order(limit, None, place, room)
+            return self._find_in_rank_order(limit, None, place, room)
         fitting = self._find_fitting(limit)
         if not fitting:
             return None
         if fitting.bit_count() <= self._few:
-            return self._best_of([self._queues[slot] for slot in machines_of(fitting)], limit, place, room)
-        return self._in_order(limit, fitting, place, room)
+            return self._find_best_among(
+                [self._queues[slot] for slot in list_machines_in_mask(fitting)], limit, place, room
+            )
+        return self._find_in_rank_order(limit, fitting, place, room)
 
-    def units(self) -> Iterator[Unit]:
+    def list_units(self) -> Iterator[Unit]:
         """Yield all resource requests in this queue."""
         for queue in self._queues:
-            yield from queue.units()
+            yield from queue.list_units()
 
-    def _best_of(
+    def _find_best_among(
         self, queues: Sequence[ShapeQueue], limit: Sequence[int], place: int, room: Callable[[Shape], int] | None
     ) -> Unit | None:
         best: Entry | None = None
         for queue in queues:
             if not queue.live or not queue.shape.fit(limit):
                 continue
-            there = place if room is None else room(queue.shape)
-            if there:
-                entry = queue.first(self._order, there) if self._exact else queue.scan_for_first(self._order, there)
+            places = place if room is None else room(queue.shape)
+            if places:
+                entry = (
+                    queue.find_first(self._order, places) if self._exact else queue.scan_for_first(self._order, places)
+                )
                 if entry is not None and (best is None or entry < best):
                     best = entry
         return best and best[4]
 
-    def _in_order(
+    def _find_in_rank_order(
         self, limit: Sequence[int], fitting: int | None, place: int, room: Callable[[Shape], int] | None
     ) -> Unit | None:
         """Search the sub-queues (one per resource vector) in rank order for the first eligible request.
@@ -269,12 +273,12 @@ class WaitQueue:
             queue = self._queues[slot]
             if not (queue.shape.fit(limit) if fitting is None else fitting >> slot & 1):
                 continue
-            there = place if room is None else room(queue.shape)
-            if not there:
+            places = place if room is None else room(queue.shape)
+            if not places:
                 continue
-            entry = queue.first(self._order, there)
+            entry = queue.find_first(self._order, places)
             if self._order.shifting:
-                head = queue.head(self._order)
+                head = queue.peek_head(self._order)
                 if head is not None and head[:3] != rank:
                     outdated.append((queue, head[:3]))
             if entry is not None and (best is None or entry < best):
@@ -320,7 +324,7 @@ class WaitQueue:
         self._needs = None
 
     def _push(self, queue: ShapeQueue, unit: Unit) -> None:
-        entry = self._order.entry(unit)
+        entry = self._order.create_entry(unit)
         queue.push(entry)
         if self._exact and (queue.standing is None or entry[:3] < queue.standing):
             self._set_rank(queue, entry[:3])
@@ -342,5 +346,5 @@ class WaitQueue:
         for queue in self._queues:
             queue.renew(self._order)
             if self._exact:
-                head = queue.head(self._order)
+                head = queue.peek_head(self._order)
                 self._set_rank(queue, head and head[:3])

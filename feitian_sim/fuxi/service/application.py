@@ -27,25 +27,27 @@ class ServiceApplication:
     def start(self, host: ApplicationHost) -> None:
         """Start a ServiceMaster in its new process."""
         service: ServiceDescription = host.start.description
-        server = self.servers[host.start.app] = ServiceServer(host, self.cell, service, _vectors(service, host.config))
+        server = self.servers[host.start.app] = ServiceServer(
+            host, self.cell, service, _build_role_vectors(service, host.config)
+        )
         for unit, role in enumerate(service.roles.values(), 1):
             has_partitions = service.partitions is not None
             host.sim.trace(ServiceWanted, host.start.app, unit, role.instances, has_partitions, role.package)
         server.start()
 
-    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
+    def explain_rejection(self, description: Any, config: FuxiConfig) -> str:
         """Return why a service cannot run in this cluster; empty if it can."""
         if not isinstance(description, ServiceDescription):
             return f"a service is a ServiceDescription, not a {type(description).__name__}"
         try:
-            vectors = _vectors(description, config)
+            vectors = _build_role_vectors(description, config)
             for number, role in enumerate(description.roles.values()):
                 if role.program and number == description.serving_role:
-                    self.cell.program(role.program)
+                    self.cell.get_partition_program(role.program)
                 elif role.program:
-                    self.cell.worker_program(role.program)
+                    self.cell.get_worker_program(role.program)
             if description.partitions is not None:
-                self.cell.policy(description.partitions.hot.kind)
+                self.cell.resolve_hotspot_policy(description.partitions.hot.kind)
                 if not self.cell.has_files:
                     return "partitions keep their data in Pangu, which this cell does not have"
         except ScenarioError as error:
@@ -56,14 +58,14 @@ class ServiceApplication:
         return ""
 
 
-def _vectors(service: ServiceDescription, config: FuxiConfig) -> tuple[Vector, ...]:
+def _build_role_vectors(service: ServiceDescription, config: FuxiConfig) -> tuple[Vector, ...]:
     """Return each role's per-worker resources. Raises ScenarioError for an unknown resource."""
     dimensions = config.resources.dimensions
     vectors = []
     for name, role in service.roles.items():
         try:
-            vectors.append(dimensions.vector(role.resources.amounts()))
+            vectors.append(dimensions.build_vector(role.resources.compute_amounts()))
         except KeyError as error:
-            has = ", ".join(dimensions.names)
-            raise ScenarioError(f"role {name}: the cell has no resource {error.args[0]}; it has {has}") from None
+            known_names = ", ".join(dimensions.names)
+            raise ScenarioError(f"role {name}: the cell has no resource {error.args[0]}; it has {known_names}") from None
     return tuple(vectors)

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from feitian_sim.fuxi.config.services import ServiceClientConfig
-from feitian_sim.fuxi.ports import workers_at
+from feitian_sim.fuxi.ports import format_workers_address
 from feitian_sim.fuxi.service.messages import BUSY, Answered, ReadRequest, Request
 from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decode_table
-from feitian_sim.fuxi.service.table_file import table_path
+from feitian_sim.fuxi.service.table_file import format_table_path
 from feitian_sim.kernel import MILLISECOND, Timer
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.nuwa.client import NuwaClient
@@ -98,7 +98,7 @@ class ServiceClient:
         self._app = app
         self._config = config
         self.policy = config.build(self.sim.stream("fuxi.service_client", f"{endpoint.identity}.{app}", "retry"))
-        self._counters = endpoint.counters(service)
+        self._counters = endpoint.get_counters(service)
         self._routes: Routes | None = None
         self._is_reading = False
         # Requests that wait for the table, each with its continuation and the timer of its deadline.
@@ -135,7 +135,7 @@ class ServiceClient:
 
         Keys of the same partition can be sent in one request.
         """
-        return self._routes.of(key).number if self._routes is not None else 0
+        return self._routes.get_partition(key).number if self._routes is not None else 0
 
     def _request(self, requested: _PendingRequest) -> None:
         routes, now_ns = self._routes, self.sim.now
@@ -149,7 +149,7 @@ class ServiceClient:
             # After an attempt that may have been served, the outcome is as unknown as after a timeout.
             self._fail_unsent(requested, None if requested.tries else CIRCUIT_OPEN)
             return
-        row = routes.of(requested.key)
+        row = routes.get_partition(requested.key)
         requested.tries += 1
         if row.worker == NO_WORKER:
             self.retry(requested, is_sent=False)
@@ -161,14 +161,16 @@ class ServiceClient:
             message = Request(self._app, row.worker, requested.key, True, requested.body, requested.size_bytes, until_ns)
         else:
             message = ReadRequest(self._app, row.worker, requested.key, requested.body, requested.size_bytes)
-        self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.on_reply, requested.on_error)
+        self._endpoint.call(
+            format_workers_address(row.machine), message, deadline_ns, requested.on_reply, requested.on_error
+        )
 
     def retry(self, requested: _PendingRequest, error: Answered | None = None, *, is_sent: bool = True) -> None:
         """Retry a request after a backoff, or fail it with ``error``. Unless its worker was busy, reload the table."""
         pause_ns = self.policy.pause_ns(self.sim.now, requested.until_ns, requested.tries, requested.pause_ns)
         if pause_ns is not None:
             requested.pause_ns = pause_ns
-            self.sim.starts(self.name_attempt(requested.key), f"a request to {self._app} is being retried")
+            self.sim.note_condition_start(self.name_attempt(requested.key), f"a request to {self._app} is being retried")
             self.retries += 1
             self._counters.count_retry(self.sim, is_of_workload=self._is_of_workload)
             self.owner.call_later(pause_ns, self._recheck if error is None else self._request, requested)
@@ -191,7 +193,7 @@ class ServiceClient:
         requested.done(error, requested.tries)
 
     def _recheck(self, requested: _PendingRequest) -> None:
-        timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._on_wait_expired, requested)
+        timer = self.owner.start_timer(max(0, requested.until_ns - self.sim.now), self._on_wait_expired, requested)
         self._waiting[requested] = self.sim.mark_queued(self._request), timer
         self._read()
 
@@ -212,7 +214,7 @@ class ServiceClient:
             self._nuwa.open(self._get)
             return
         self.reads += 1
-        self._nuwa.read("get", table_path(self._app), self._on_table_read)
+        self._nuwa.read("get", format_table_path(self._app), self._on_table_read)
 
     def _on_table_read(self, answer: Answer) -> None:
         if not answer.ok:

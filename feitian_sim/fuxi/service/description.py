@@ -10,8 +10,8 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotLimits
-from feitian_sim.fuxi.service.table import integer_key
-from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, written
+from feitian_sim.fuxi.service.table import encode_integer_key
+from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Times
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.runtime.admission import AdmissionConfig
@@ -45,7 +45,7 @@ class RoleConfig(StrictModel):
         description="Admission policy for the requests that wait for the threads of a worker that serves partitions.",
     )
     service: Annotated[DurationDistribution, Acts.COST] = Field(
-        default=written("1ms"),
+        default=mark_as_text("1ms"),
         description="Service time: how long a request computes on a healthy core, in time units or a distribution; "
         "default 1ms. Source: to be measured of the service.",
     )
@@ -80,13 +80,13 @@ class HotspotConfig(StrictModel):
         description="split-or-move, leave-alone, or file.py:Class with relieve(partitions, workers, limits).",
     )
     split_above: Annotated[Frequency, Times(0.5, 2)] = Field(
-        default=written("500/s"),
+        default=mark_as_text("500/s"),
         gt=0,
         description="A partition with more requests is split; default 500/s. Source: half of what one thread does with "
         "requests of 1 ms.",
     )
     move_above: Annotated[Frequency, Times(0.5, 2)] = Field(
-        default=written("800/s"),
+        default=mark_as_text("800/s"),
         gt=0,
         description="A worker with more requests sheds a partition; default 800/s. Source: as split_above, 80 % of "
         "a thread.",
@@ -98,7 +98,7 @@ class HotspotConfig(StrictModel):
         "own assumption.",
     )
     merge_below: Annotated[Frequency, Times(0.5, 2)] = Field(
-        default=written("0/s"),
+        default=mark_as_text("0/s"),
         ge=0,
         description="Merge threshold: neighbours that together have fewer requests are merged, until there are as many "
         "partitions as at the start; default 0/s: never.",
@@ -143,7 +143,7 @@ class PartitionsConfig(StrictModel):
         description="Partitions that splitting may lead to (count); default 1000. Source: own assumption.",
     )
     split_bytes: Size = Field(
-        default=written("10GiB"),
+        default=mark_as_text("10GiB"),
         gt=0,
         description="Split size: a partition with more data is split; default 10GiB. Source: hbase.hregion.max.filesize "
         "of HBase 2.",
@@ -162,21 +162,21 @@ class PartitionsConfig(StrictModel):
             raise ValueError("bounds start with the empty key and only grow")
         if not self.bounds and self.count > self.keys:
             raise ValueError(f"{self.keys} keys cannot be cut into {self.count} partitions")
-        count = len(self.first_keys())
+        count = len(self.compute_first_keys())
         if self.max < count:
             raise ValueError(f"there are {count} initial partitions, but the maximum is {self.max}")
         return self
 
-    def first_keys(self) -> tuple[bytes, ...]:
+    def compute_first_keys(self) -> tuple[bytes, ...]:
         """Return the first key of each initial partition.
 
         The first partition also covers all keys below the integer key range, and the last partition all keys above it.
         """
         if self.bounds:
             return self.bounds
-        return b"", *[integer_key(self.keys * place // self.count) for place in range(1, self.count)]
+        return b"", *[encode_integer_key(self.keys * place // self.count) for place in range(1, self.count)]
 
-    def limits(self) -> HotLimits:
+    def build_hot_limits(self) -> HotLimits:
         """Return the thresholds for the hot-spot policy."""
         hot = self.hot
         return HotLimits(
@@ -186,7 +186,7 @@ class PartitionsConfig(StrictModel):
             self.max,
             self.split_bytes,
             float(hot.merge_below),
-            len(self.first_keys()),
+            len(self.compute_first_keys()),
         )
 
 
@@ -209,7 +209,7 @@ class ServiceDescription(StrictModel):
         return value
 
     @model_validator(mode="after")
-    def _role_is_there(self) -> ServiceDescription:
+    def _check_partition_role(self) -> ServiceDescription:
         if self.partitions is not None and self.partitions.role and self.partitions.role not in self.roles:
             raise ValueError(f"partitions.role is {self.partitions.role!r}, the roles are {', '.join(self.roles)}")
         return self

@@ -26,11 +26,11 @@ class Failures:
         self._without_package = dict.fromkeys(range(len(self._roles)), 0)
         self._by_machine: Counter[str] = Counter()
 
-    def came_up(self, role: int) -> None:
+    def on_worker_started(self, role: int) -> None:
         """Record that a worker of ``role`` is running, so a missing package no longer fails the service."""
         self._without_package.pop(role, None)
 
-    def ran_before(self) -> None:
+    def note_earlier_run(self) -> None:
         """Record that the service already ran under an earlier ServiceMaster."""
         self._without_package.clear()
 
@@ -43,12 +43,12 @@ class Failures:
         if machine not in blacklist and (reason == UNRESPONSIVE or self._by_machine[machine] >= self._config.attempts):
             self._pool.set_blacklist((*blacklist, machine))
 
-    def of_worker(self, role: int, reason: str) -> None:
+    def on_worker_failed(self, role: int, reason: str) -> None:
         """Count a worker's ``no-package`` failure, and end the service if a role that never ran has too many."""
         if reason != "no-package" or role not in self._without_package:
             return
         self._without_package[role] += 1
-        times = self._without_package[role]
-        if times >= self._config.attempts:
+        failures = self._without_package[role]
+        if failures >= self._config.attempts:
             name, config = self._roles[role]
-            self._pool.end(f"role {name} needs package {config.package}, which {times} workers did not find in Pangu")
+            self._pool.end(f"role {name} needs package {config.package}, which {failures} workers did not find in Pangu")

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 _ANY_SIZE = 1 << 62
 #: Below this share of ``move_above`` a worker is idle, and differences between workers are chance. Source: own
@@ -134,23 +134,25 @@ class SplitOrMove:
             load[partition.worker] -= partition.per_s
             load[minimum] += partition.per_s
             counts[minimum] += 1
-        return steps + self._merges(partitions, {step.partition for step in steps if not isinstance(step, Merge)}, limits)
+        return steps + self._plan_merges(
+            partitions, {step.partition for step in steps if not isinstance(step, Merge)}, limits
+        )
 
     @staticmethod
-    def _merges(partitions: Sequence[PartitionView], busy: set[int], limits: HotLimits) -> list[Step]:
+    def _plan_merges(partitions: Sequence[PartitionView], busy: set[int], limits: HotLimits) -> list[Step]:
         steps: list[Step] = []
         if not limits.merge_below:
             return steps
-        known = {partition.number: partition for partition in partitions}
+        by_number = {partition.number: partition for partition in partitions}
         spare = len(partitions) - limits.minimum
         for first in partitions:
-            second = known.get(first.next)
+            second = by_number.get(first.next)
             if second is None or spare <= 0 or first.number in busy or second.number in busy:
                 continue
             size_bytes = first.size_bytes + second.size_bytes
             if first.per_s + second.per_s < limits.merge_below and size_bytes <= limits.split_bytes // 2:
-                on_one = first.worker == second.worker
-                steps.append(Merge(first.number, second.number) if on_one else Move(second.number, first.worker))
+                is_same_worker = first.worker == second.worker
+                steps.append(Merge(first.number, second.number) if is_same_worker else Move(second.number, first.worker))
                 busy |= {first.number, second.number}
                 spare -= 1
         return steps
@@ -164,7 +166,7 @@ class SplitOrMove:
             return None
         maximum = max(load, key=lambda number: (load[number], -number))
         minimum = min(load, key=lambda number: (load[number], counts[number], number))
-        mean = plain_sum(load.values()) / len(load)
+        mean = sum_sequentially(load.values()) / len(load)
         if load[maximum] <= limits.move_above and load[maximum] <= max(
             limits.imbalance * mean, _IDLE * limits.move_above
         ):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.fuxi.messages import per_item
+from feitian_sim.fuxi.messages import compute_message_bytes
 from feitian_sim.kernel import record
 
 
@@ -41,7 +41,7 @@ class Hold:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.rows), 64)
+        return compute_message_bytes(128, len(self.rows), 64)
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +60,7 @@ class Holds:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(64, len(self.has) + len(self.lost), 16)
+        return compute_message_bytes(64, len(self.has) + len(self.lost), 16)
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,7 @@ class Renew:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.holds.has) + len(self.loads), 16)
+        return compute_message_bytes(128, len(self.holds.has) + len(self.loads), 16)
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import lengths
-from feitian_sim.kernel.measures.metric import AtLeast, Measured, Metric, Tables, count, rows
-from feitian_sim.kernel.measures.stalled import silent_since_s
+from feitian_sim.kernel.measures.intervals import measure_lengths
+from feitian_sim.kernel.measures.metric import AtLeast, Measured, Metric, Tables, count, select_rows
+from feitian_sim.kernel.measures.stalled import compute_stall_cutoff_s
 from feitian_sim.kernel.number_format import pluralize
 
 _LOADED, _UNLOADED, _MOVED = "fuxi.partition_loaded", "fuxi.partition_unloaded", "fuxi.partition_moved"
@@ -22,10 +22,10 @@ _END = "~"
 
 
 def _count_failed(tables: Tables) -> Measured:
-    submitted = rows(tables.columns("fuxi.app_submitted"), app_kind="service")
+    submitted = select_rows(tables.columns("fuxi.app_submitted"), app_kind="service")
     if not submitted or not len(submitted["app"]):
         return None
-    ended = _tuples(tables, "fuxi.app_ended", "reason", ok=False, app=tuple(submitted["app"].tolist()))
+    ended = _read_rows(tables, "fuxi.app_ended", "reason", ok=False, app=tuple(submitted["app"].tolist()))
     return float(sum(reason != "stopped" for (reason,) in ended))
 
 
@@ -34,22 +34,22 @@ def find_wanted_services(tables: Tables) -> dict[str, float]:
 
     Submissions that no FuxiMaster has answered are included.
     """
-    stopped = dict.fromkeys(app for (app,) in _tuples(tables, "fuxi.app_ended", "app", reason="stopped"))
-    requested = _tuples(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
-    submitted = _tuples(tables, "fuxi.app_submitted", "app", "time_s", app_kind="service")
+    stopped = dict.fromkeys(app for (app,) in _read_rows(tables, "fuxi.app_ended", "app", reason="stopped"))
+    requested = _read_rows(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
+    submitted = _read_rows(tables, "fuxi.app_submitted", "app", "time_s", app_kind="service")
     return {app: time_s for app, time_s in (*requested, *submitted) if app not in stopped}
 
 
-def _tuples(tables: Tables, kind: str, *names: str, **values: object) -> list[tuple[Any, ...]]:
+def _read_rows(tables: Tables, kind: str, *names: str, **values: object) -> list[tuple[Any, ...]]:
     """Return the columns ``names`` of the facts of one kind as row tuples, filtered by ``values``."""
-    columns = rows(tables.columns(kind), **values)
+    columns = select_rows(tables.columns(kind), **values)
     return list(zip(*(columns[name].tolist() for name in names), strict=True)) if columns else []
 
 
-def _loads(tables: Tables, **values: object) -> list[tuple[float, str, int, int, tuple[str, str]]]:
+def _list_load_events(tables: Tables, **values: object) -> list[tuple[float, str, int, int, tuple[str, str]]]:
     """List the partition load events as (time, service, partition, token, key range)."""
-    found = _tuples(tables, _LOADED, "time_s", "app", "partition", "token", "low", "high", **values)
-    return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in found]
+    events = _read_rows(tables, _LOADED, "time_s", "app", "partition", "token", "low", "high", **values)
+    return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in events]
 
 
 class _Isolation(NamedTuple):
@@ -66,16 +66,16 @@ class _Isolation(NamedTuple):
 def _list_isolations(tables: Tables) -> list[_Isolation]:
     """Return the isolations of workers, once for each partition that they held."""
     spells: dict[str, list[list[float]]] = {}
-    for time_s, machine, is_isolated in _tuples(tables, "fuxi.workers_isolated", "time_s", "machine", "is_isolated"):
+    for time_s, machine, is_isolated in _read_rows(tables, "fuxi.workers_isolated", "time_s", "machine", "is_isolated"):
         if is_isolated:
             spells.setdefault(machine, []).append([time_s, math.inf])
         else:
             spells[machine][-1][1] = time_s
     if not spells:
         return []
-    unloaded = _tuples(tables, _UNLOADED, "app", "partition", "token", "time_s", "closed_s")
+    unloaded = _read_rows(tables, _UNLOADED, "app", "partition", "token", "time_s", "closed_s")
     closed = {(app, partition, token): time_s - closed_s for app, partition, token, time_s, closed_s in unloaded}
-    loaded = _tuples(tables, _LOADED, "time_s", "machine", "app", "partition", "token")
+    loaded = _read_rows(tables, _LOADED, "time_s", "machine", "app", "partition", "token")
     isolations = []
     for loaded_s, machine, app, partition, token in loaded:
         ownership = (app, partition, token)
@@ -98,11 +98,11 @@ def list_unserved(tables: Tables, app: str) -> list[float]:
 
     For a partition that was never loaded, the outage starts when the service's master starts.
     """
-    loaded = _loads(tables, app=app)
+    loaded = _list_load_events(tables, app=app)
     spans = {(partition, token): span for _, _, partition, token, span in loaded}
     # At one instant ends come first, as in _owners.
     events = [(time_s, 1, (partition, token)) for time_s, _, partition, token, _ in loaded]
-    unloaded = _tuples(tables, _UNLOADED, "time_s", "partition", "token", app=app)
+    unloaded = _read_rows(tables, _UNLOADED, "time_s", "partition", "token", app=app)
     events += [(time_s, 0, (partition, token)) for time_s, partition, token in unloaded]
     # An ownership ends with the first of its events; one that was isolated from its start ends right after it.
     events += [
@@ -120,7 +120,7 @@ def list_unserved(tables: Tables, app: str) -> list[float]:
                 left = _subtract_range(left, *others)
             gaps += left
     # The first master of a service numbers its partitions from 1 on.
-    started = _tuples(tables, _STARTED, "time_s", "partitions", app=app)
+    started = _read_rows(tables, _STARTED, "time_s", "partitions", app=app)
     known = dict.fromkeys(partition for partition, _ in spans)
     never = [started[0][0] for number in range(1, started[0][1] + 1) if number not in known] if started else []
     return [since_s for since_s, _, _ in gaps] + never
@@ -138,7 +138,7 @@ def _count_unowned(tables: Tables) -> Measured:
     if not services:
         return None
     count = float(sum(len(list_unserved(tables, app)) for app in services))
-    started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
+    started = dict.fromkeys(tables.read_column(_STARTED, "app").tolist())
     without = sum(app not in started for app in services)
     # The number of partitions of a service is unknown until its master has run.
     return AtLeast(count + without) if without else count
@@ -154,7 +154,7 @@ class Pause(NamedTuple):
 
 def list_pauses(tables: Tables) -> list[Pause]:
     """Return the pauses of all services. The wait for a first worker counts only if the run ends during it."""
-    started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
+    started = dict.fromkeys(tables.read_column(_STARTED, "app").tolist())
     unfinished = [
         Pause(app, start_s, math.inf)
         for app, submitted_s in find_wanted_services(tables).items()
@@ -176,17 +176,17 @@ def list_partition_periods(tables: Tables, system: str, services: Collection[str
     return join_periods(system, "partitions unavailable", Effect.OUTAGE, pauses)
 
 
-def _pauses(tables: Tables) -> Measured:
+def _measure_pauses(tables: Tables) -> Measured:
     pauses = list_pauses(tables)
     if not pauses and not tables.count(_UNLOADED):
         return None
-    return lengths([(pause.start_s, pause.end_s) for pause in pauses if pause.end_s >= tables.warmup_s], tables)
+    return measure_lengths([(pause.start_s, pause.end_s) for pause in pauses if pause.end_s >= tables.warmup_s], tables)
 
 
 def _list_ended_pauses(tables: Tables) -> list[Pause]:
-    loaded = _loads(tables)
+    loaded = _list_load_events(tables)
     # A partition is dropped later than it is closed: after its last requests, or when a paused worker resumes.
-    unloaded = _tuples(tables, _UNLOADED, "time_s", "closed_s", "app", "partition", "token")
+    unloaded = _read_rows(tables, _UNLOADED, "time_s", "closed_s", "app", "partition", "token")
     stops = {(app, partition, token): (time_s, closed_s) for time_s, closed_s, app, partition, token in unloaded}
     stops |= {ownership: (time_s, 0.0) for ownership, time_s in _find_isolated(tables).items()}
     ranges = {(app, partition): span for _, app, partition, _, span in loaded}
@@ -207,27 +207,29 @@ def _list_ended_pauses(tables: Tables) -> list[Pause]:
     return pauses
 
 
-def _owners(tables: Tables) -> Measured:
+def _measure_max_owners(tables: Tables) -> Measured:
     """Return the maximum number of workers that reported having the same key loaded at the same time."""
-    loaded = _loads(tables)
+    loaded = _list_load_events(tables)
     if not loaded:
         return None
     events = [(time_s, 1, (app, partition, token), span) for time_s, app, partition, token, span in loaded]
-    unloaded = _tuples(tables, _UNLOADED, "time_s", "app", "partition", "token")
+    unloaded = _read_rows(tables, _UNLOADED, "time_s", "app", "partition", "token")
     events += [(time_s, 0, (app, partition, token), ("", "")) for time_s, app, partition, token in unloaded]
     # At one instant ends come first: after a split, the halves start when the parent has ended.
     events.sort(key=lambda event: event[:2])
-    there: dict[tuple[str, int, int], tuple[str, str]] = {}
+    loaded_spans: dict[tuple[str, int, int], tuple[str, str]] = {}
     maximum = 0
     for _, starts, key, span in events:
         if starts:
             others = [
-                other for of, other in there.items() if of[0] == key[0] and other[0] < span[1] and span[0] < other[1]
+                other
+                for other_key, other in loaded_spans.items()
+                if other_key[0] == key[0] and other[0] < span[1] and span[0] < other[1]
             ]
             maximum = max(maximum, 1 + len(others))
-            there[key] = span
+            loaded_spans[key] = span
         else:
-            there.pop(key, None)
+            loaded_spans.pop(key, None)
     return float(maximum)
 
 
@@ -237,7 +239,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "",
         "The maximum number of workers that served one key at the same instant (fuxi.partition_loaded, "
         "fuxi.partition_unloaded). 1 when no key ever had two owners.",
-        _owners,
+        _measure_max_owners,
         label="peak concurrent owners of a key",
         category="level",
         better="lower",
@@ -302,7 +304,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "is paused, has no proxy or is cut off from most of the cluster serves nothing, whether or not it keeps its "
         "lease (fuxi.workers_isolated). Keys that no worker serves at the end of the run count with the time until then, "
         "also those that no worker ever served.",
-        _pauses,
+        _measure_pauses,
         label="partition outage",
         category="duration",
         better="lower",
@@ -332,8 +334,8 @@ def find_degraded(tables: Tables) -> Iterator[Diagnostic]:
                 f"at the end, service {app} has {pluralize(len(gaps), 'unserved key range')}",
                 subject=app,
             )
-        wanted = rows(tables.columns("fuxi.units_wanted"), app=app, awaits_machines=True)
-        if wanted and (wanted["since_s"] < silent_since_s(tables)).any():
+        wanted = select_rows(tables.columns("fuxi.units_wanted"), app=app, awaits_machines=True)
+        if wanted and (wanted["since_s"] < compute_stall_cutoff_s(tables)).any():
             workers = pluralize(int(wanted["count"].sum()), "worker")
             yield create_degraded(
                 "workers-missing", f"at the end, service {app} lacks {workers} while a machine is down", subject=app

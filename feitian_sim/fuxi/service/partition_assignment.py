@@ -59,23 +59,23 @@ class PartitionAssignment:
         row = self.rows.get(number)
         return row is not None and row == self.durable.get(number) and number not in self.leaving
 
-    def owners(self) -> Iterable[int]:
+    def list_owners(self) -> Iterable[int]:
         """The workers that have partitions."""
         return [worker for worker in self._of if worker != NO_WORKER]
 
-    def of(self, worker: int) -> list[Partition]:
+    def list_partitions(self, worker: int) -> list[Partition]:
         """The partitions of a worker."""
         return [self.rows[number] for number in self._of.get(worker, ())]
 
-    def counts(self) -> dict[int, int]:
+    def count_by_worker(self) -> dict[int, int]:
         """The number of partitions that each worker has or is about to get."""
-        found = {worker: len(numbers) for worker, numbers in self._of.items()}
+        counts = {worker: len(numbers) for worker, numbers in self._of.items()}
         for number, worker in self.leaving.items():
-            found[self.rows[number].worker] -= 1
-            found[worker] = found.get(worker, 0) + 1
-        return found
+            counts[self.rows[number].worker] -= 1
+            counts[worker] = counts.get(worker, 0) + 1
+        return counts
 
-    def _next_token(self) -> int:
+    def _allocate_token(self) -> int:
         self._token += 1
         return self._token
 
@@ -83,7 +83,7 @@ class PartitionAssignment:
         """Assign a partition to a worker under a new token. The former owner must have released it."""
         self.leaving.pop(number, None)
         self.free.pop(number, None)
-        row = replace(self.rows[number], worker=worker, machine=machine, token=self._next_token())
+        row = replace(self.rows[number], worker=worker, machine=machine, token=self._allocate_token())
         self._put(row)
         self.dirty = True
         return row
@@ -97,28 +97,28 @@ class PartitionAssignment:
 
     def split(self, number: int, middle: bytes) -> tuple[Partition, Partition]:
         """Split a partition in two; both stay with its owner, under new tokens."""
-        row = self._parent(number)
+        row = self._remove_parent(number)
         assert row.low < middle, f"{middle!r} does not split {row}"
         assert middle < row.high or not row.high, f"{middle!r} does not split {row}"
-        return self._child(row, row.low, middle, (number,)), self._child(row, middle, row.high, (number,))
+        return self._add_child(row, row.low, middle, (number,)), self._add_child(row, middle, row.high, (number,))
 
     def merge(self, first: int, second: int) -> Partition:
         """Merge two adjacent partitions of the same owner, which keeps the result under a new token."""
-        low, high = self._parent(first), self._parent(second)
+        low, high = self._remove_parent(first), self._remove_parent(second)
         assert low.high == high.low, f"{low} and {high} are no neighbours"
         assert low.worker == high.worker, f"{low} and {high} have two owners"
-        return self._child(low, low.low, high.high, (first, second))
+        return self._add_child(low, low.low, high.high, (first, second))
 
-    def _parent(self, number: int) -> Partition:
+    def _remove_parent(self, number: int) -> Partition:
         row = self.rows[number]
         assert self.is_settled(number), f"{row} is not settled"
         assert not row.parents, f"{row} still has parents"
         self._remove(number)
         return row
 
-    def _child(self, row: Partition, low: bytes, high: bytes, parents: tuple[int, ...]) -> Partition:
+    def _add_child(self, row: Partition, low: bytes, high: bytes, parents: tuple[int, ...]) -> Partition:
         self._last += 1
-        child = Partition(self._last, low, high, row.worker, row.machine, self._next_token(), parents)
+        child = Partition(self._last, low, high, row.worker, row.machine, self._allocate_token(), parents)
         self._put(child)
         self.dirty = True
         return child
@@ -134,7 +134,7 @@ class PartitionAssignment:
             return True
         return any(number in row.parents for rows in (self.rows, self.durable) for row in rows.values())
 
-    def for_worker(self, worker: int) -> tuple[Row, ...]:
+    def list_rows_to_hold(self, worker: int) -> tuple[Row, ...]:
         """The partitions that a worker is to hold: its rows in the durable table, without those that are to move away.
 
         A partition that is being split or merged stays with its owner until the durable table has its successors.

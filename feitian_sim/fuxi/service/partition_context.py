@@ -14,7 +14,7 @@ from feitian_sim.kernel import Owner
 FOLDER = "/services/"
 
 
-def folder_of(app: str, partition: int) -> str:
+def format_partition_folder(app: str, partition: int) -> str:
     """The folder of a partition's files."""
     return f"{FOLDER}{app}/{partition}/"
 
@@ -42,8 +42,8 @@ class WorkerPartition:
         self.low = row.low
         self.high = row.high
         self.token = row.token
-        self.folder = folder_of(context.app, row.partition)
-        self.parents = tuple([folder_of(context.app, parent) for parent in row.parents])
+        self.folder = format_partition_folder(context.app, row.partition)
+        self.parents = tuple([format_partition_folder(context.app, parent) for parent in row.parents])
         self.pangu = context.pangu
         self.give_up = give_up
 

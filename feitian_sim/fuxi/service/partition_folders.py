@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from feitian_sim.fuxi.service.partition_context import FOLDER, folder_of
+from feitian_sim.fuxi.service.partition_context import FOLDER, format_partition_folder
 from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
@@ -38,7 +38,7 @@ class PartitionFolders:
         """Delete the folders of all partitions that are not needed."""
         self._owner.process(self._sweep(is_needed))
 
-    def _client(self) -> PanguClient:
+    def _ensure_client(self) -> PanguClient:
         if self._pangu is None:
             self._pangu = self._make()
         return self._pangu
@@ -46,7 +46,7 @@ class PartitionFolders:
     def _sweep(self, is_needed: Callable[[int], bool]) -> Steps:
         while True:
             try:
-                names = yield from self._client().list(f"{FOLDER}{self._app}/")
+                names = yield from self._ensure_client().list(f"{FOLDER}{self._app}/")
             except PanguRejected:
                 # No partition was ever loaded.
                 return
@@ -58,11 +58,11 @@ class PartitionFolders:
 
     def _delete_all(self) -> Steps:
         while self._left:
-            folder = folder_of(self._app, self._left[0])
+            folder = format_partition_folder(self._app, self._left[0])
             try:
-                for name in (yield from self._client().list(folder)):
-                    yield from self._client().delete(folder + name)
-                yield from self._client().delete(folder)
+                for name in (yield from self._ensure_client().list(folder)):
+                    yield from self._ensure_client().delete(folder + name)
+                yield from self._ensure_client().delete(folder)
             except PanguError as error:
                 if not isinstance(error, PanguRejected) or error.code != "no-node":
                     # Pangu is down, or an owner that was cut off has written a file meanwhile.

@@ -83,7 +83,7 @@ class PartitionLog:
         """
         path = self._folder + _MANIFEST
         self._manifest = yield from self._take_over(path)
-        last = yield from self._last_record(path)
+        last = yield from self._read_last_record(path)
         if last is None:
             return None
         head, _, self.state = last.partition(b"\n")
@@ -92,7 +92,7 @@ class PartitionLog:
         for name in self._logs:
             # From now on the earlier owner can add nothing, so what is read is everything.
             self._writer = yield from self._pangu.recover_log(self._folder + name)
-            values += yield from self._values(self._folder + name)
+            values += yield from self._read_values(self._folder + name)
         return values
 
     def read_parent(self, folder: str) -> Generator[Any, Any, tuple[bytes, list[bytes]]]:
@@ -103,14 +103,14 @@ class PartitionLog:
         """
         manifest = folder + _MANIFEST
         yield from self._seal(manifest)
-        last = yield from self._last_record(manifest)
+        last = yield from self._read_last_record(manifest)
         if last is None:
             return b"", []
         head, _, state = last.partition(b"\n")
         values: list[bytes] = []
         for name in json.loads(head):
             yield from self._seal(folder + name)
-            values += yield from self._values(folder + name)
+            values += yield from self._read_values(folder + name)
         return state, values
 
     def _seal(self, path: str) -> Steps:
@@ -130,7 +130,7 @@ class PartitionLog:
             else:
                 return
 
-    def _values(self, path: str) -> Generator[Any, Any, list[bytes]]:
+    def _read_values(self, path: str) -> Generator[Any, Any, list[bytes]]:
         extents = yield from self._pangu.read_records(path)
         return [value for extent in extents for value in msgpack.unpackb(extent.value)]
 
@@ -148,7 +148,7 @@ class PartitionLog:
                 raise
         return (yield from self._pangu.recover_log(path))
 
-    def _last_record(self, path: str) -> Generator[Any, Any, bytes | None]:
+    def _read_last_record(self, path: str) -> Generator[Any, Any, bytes | None]:
         size_bytes = yield from self._pangu.stat(path)
         tail_bytes = _TAIL_BYTES
         while size_bytes:
@@ -218,7 +218,7 @@ class PartitionLog:
         ``rolled`` is called at a moment when no append is in flight. Appends that completed earlier are in the older log
         files; later ones go to the new file.
         """
-        name, writer = yield from self._new_log()
+        name, writer = yield from self._create_log()
         # A commit that comes before the switch must name it too.
         self._logs.append(name)
         yield from self._write_manifest(self._logs, self.state)
@@ -239,7 +239,7 @@ class PartitionLog:
         ``since_roll``: the state covers everything before the last :meth:`roll`, so the older logs are deleted.
         """
         if not self._logs:
-            name, self._writer = yield from self._new_log()
+            name, self._writer = yield from self._create_log()
             self._logs = [name]
         self.state = state
         logs = self._logs[-1:] if since_roll else self._logs
@@ -248,7 +248,7 @@ class PartitionLog:
         for name in old:
             yield from self.remove(name)
 
-    def _new_log(self) -> Generator[Any, Any, tuple[str, LogWriter]]:
+    def _create_log(self) -> Generator[Any, Any, tuple[str, LogWriter]]:
         self._started += 1
         name = f"{self._own_logs}{self._started}"
         return name, (yield from self._pangu.create_log(self._folder + name))
@@ -278,6 +278,6 @@ class PartitionLog:
                 yield from self.remove(name)
 
 
-def reason_of(error: PanguError) -> str:
+def classify_log_error(error: PanguError) -> str:
     """The reason to stop serving after a log error: ``fenced`` if another owner took over, else ``failed``."""
     return "fenced" if isinstance(error, PanguRejected) and error.code == "fenced" else "failed"

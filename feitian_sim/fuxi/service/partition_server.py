@@ -129,7 +129,7 @@ class PartitionServer:
 
     def start(self) -> None:
         """Request a lease."""
-        dispatcher = self._plan.cell.dispatcher(self._endpoint)
+        dispatcher = self._plan.cell.ensure_dispatcher(self._endpoint)
         dispatcher.open(self._app, self._worker, self)
         self.owner.on_death(partial(dispatcher.close, self._app, self._worker))
         self.owner.on_death(partial(self._drop_all, "died"))
@@ -143,7 +143,7 @@ class PartitionServer:
         if self._has_lease and self._sim.now >= self._over_ns:
             self._has_lease = False
             # A process that was paused notices it late.
-            for held in self.partitions.all():
+            for held in self.partitions.list_all():
                 held.closed_ns = held.closed_ns or self._over_ns
             self._drop_all("lease")
         return self._has_lease
@@ -152,10 +152,10 @@ class PartitionServer:
         if self._lease_over is not None:
             self._lease_over.cancel()
         if self._has_lease:
-            over_ns = self._clock.until(self._until_ns)
+            over_ns = self._clock.find_time_ns(self._until_ns)
             # A stopped clock never reaches the expiry time.
             self._over_ns = over_ns if over_ns is not None else NEVER
-            self._lease_over = self._clock.timer(self.owner, self._until_ns, self._in_lease)
+            self._lease_over = self._clock.start_timer(self.owner, self._until_ns, self._in_lease)
             if self._sim.facts.wants(ServiceLease):
                 self._sim.emit(ServiceLease(self._app, self._worker, self._machine, over_ns or self._sim.now))
 
@@ -164,7 +164,7 @@ class PartitionServer:
         self._report_soon = False
         if self._renewal is not None:
             self._renewal.cancel()
-        self._renewal = self.owner.timer(self._plan.cell.config.renew_every, self._renew)
+        self._renewal = self.owner.start_timer(self._plan.cell.config.renew_every, self._renew)
         self._in_lease()
         sent_ns = self._clock.monotonic_ns
         span_ns = sent_ns - self._reported_ns
@@ -184,7 +184,7 @@ class PartitionServer:
             return
         if not reply.lease_ns:
             self._has_lease = False
-            if self.partitions.all():
+            if self.partitions.list_all():
                 self._drop_all("stopped")
                 self._report()
             return
@@ -225,7 +225,7 @@ class PartitionServer:
         """Release partitions that are not listed, and load new ones."""
         tokens = {row.partition: row.token for row in rows}
         children = {parent: row for row in rows for parent in row.parents}
-        for held in list(self.partitions.all()):
+        for held in list(self.partitions.list_all()):
             if tokens.get(held.row.partition) == held.row.token:
                 continue
             child = children.get(held.row.partition)
@@ -249,7 +249,7 @@ class PartitionServer:
             if any(self.partitions.get(parent) is not None for parent in row.parents):
                 self._waiting.append(held)
             else:
-                held.owner = self.owner.part(f"{self._app}.{row.partition}.{row.token}")
+                held.owner = self.owner.create_part(f"{self._app}.{row.partition}.{row.token}")
                 held.owner.process(self._load(held, held.owner))
 
     def _load(self, held: ServedPartition, owner: Owner) -> Steps:
@@ -300,7 +300,7 @@ class PartitionServer:
             self._report()
 
     def _drop_all(self, reason: str) -> None:
-        for held in list(self.partitions.all()):
+        for held in list(self.partitions.list_all()):
             self._drop(held, reason, lost=True)
 
     def _drop(self, held: ServedPartition, reason: str, *, lost: bool = False) -> None:
@@ -326,7 +326,7 @@ class PartitionServer:
     def request(self, call: IncomingCall) -> None:
         """Start or queue a client's request, or reject it if the key is not served here or the lease has expired."""
         message: Request = call.message
-        held = self.partitions.of(message.key)
+        held = self.partitions.find_by_key(message.key)
         if held is None or not self._in_lease():
             call.reply(NOT_HERE)
             return
@@ -401,7 +401,7 @@ class PartitionServer:
         if held.state == UNLOADING:
             self._unload_if_quiet(held)
 
-    def middle(self, call: IncomingCall) -> None:
+    def serve_split_key(self, call: IncomingCall) -> None:
         """Answer the master's query for a partition's split key."""
         message: GetSplitKey = call.message
         held = self.partitions.get(message.partition)

@@ -15,7 +15,7 @@ import msgpack
 
 from feitian_sim.fuxi.service.facts import KeysRead, KeyWritten
 from feitian_sim.fuxi.service.messages import Answered, Request
-from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
+from feitian_sim.fuxi.service.partition_log import PartitionLog, classify_log_error
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import MILLISECOND, DurationDistribution, Steps, Stream
 from feitian_sim.pangu.client.retry import PanguError
@@ -77,7 +77,7 @@ class PlainPartition:
         if values is None:
             for folder in context.parents:
                 self._read(*(yield from log.read_parent(folder)))
-            yield from log.commit(self._state())
+            yield from log.commit(self._serialize_state())
         else:
             self._read(log.state, values)
             yield from log.sweep(())
@@ -92,7 +92,7 @@ class PlainPartition:
         self._counts |= {key: count for key, count in written if low <= key and (key < high or not high)}
         self._started = dict(self._counts)
 
-    def _state(self) -> bytes:
+    def _serialize_state(self) -> bytes:
         state: bytes = msgpack.packb(list(self._counts.items()))
         return state
 
@@ -119,7 +119,7 @@ class PlainPartition:
 
     def _on_written(self, key: bytes, count: int, answer: Callable[[Answered], object], error: PanguError | None) -> None:
         if error is not None:
-            self._context.give_up(reason_of(error))
+            self._context.give_up(classify_log_error(error))
             return
         self._counts[key] = count
         if self._sim.facts.wants(KeyWritten):
@@ -134,11 +134,11 @@ class PlainPartition:
     def _commit(self) -> Steps:
         states: list[bytes] = []
         try:
-            yield from self._log.roll(lambda: states.append(self._state()))
+            yield from self._log.roll(lambda: states.append(self._serialize_state()))
             self._since_commit = 0
             yield from self._log.commit(states[0], since_roll=True)
         except PanguError as error:
-            self._context.give_up(reason_of(error))
+            self._context.give_up(classify_log_error(error))
         self._is_committing = False
 
     # For the service

@@ -64,7 +64,7 @@ class ServedPartitions:
         self._report = None
         return True
 
-    def all(self) -> Iterable[ServedPartition]:
+    def list_all(self) -> Iterable[ServedPartition]:
         """All partitions, in any state."""
         return self._held.values()
 
@@ -72,7 +72,7 @@ class ServedPartitions:
         """A partition by its number."""
         return self._held.get(partition)
 
-    def of(self, key: bytes) -> ServedPartition | None:
+    def find_by_key(self, key: bytes) -> ServedPartition | None:
         """The partition that serves a key, if this worker has it."""
         place = bisect_right(self._lows, key) - 1
         if place < 0:

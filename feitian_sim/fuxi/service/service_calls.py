@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
-from feitian_sim.fuxi.ports import workers_at
+from feitian_sim.fuxi.ports import format_workers_address
 from feitian_sim.fuxi.service.messages import GetSplitKey, Hold, Holds, Middle
 from feitian_sim.fuxi.service.table import Partition
 from feitian_sim.fuxi.service.worker_pool import HoldCommand
@@ -24,7 +24,7 @@ class ServiceCalls(MachineCalls):
     def assign(self, machine: str, work: Sequence[tuple[int, Any]]) -> None:
         """Have workers start serving."""
         message = Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work))
-        self._call(machine, workers_at(machine), message)
+        self._call(machine, format_workers_address(machine), message)
 
     def hold(self, order: HoldCommand, received: Callable[[Holds], object], failed: Callable[[], object]) -> None:
         """Send a worker its partition assignment.
@@ -37,9 +37,9 @@ class ServiceCalls(MachineCalls):
         def on_error(_: CallError) -> None:
             host.owner.call_later(host.config.retry, failed)
 
-        host.endpoint.call(workers_at(order.machine), message, host.config.call, received, on_error)
+        host.endpoint.call(format_workers_address(order.machine), message, host.config.call, received, on_error)
 
     def query_split_key(self, row: Partition, received: Callable[[Middle], object]) -> None:
         """Query a partition's owner for a split key. If unanswered, it is retried while the partition stays hot."""
         message = GetSplitKey(self._app, row.worker, row.number, row.token)
-        self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, received, noop)
+        self._host.endpoint.call(format_workers_address(row.machine), message, self._host.config.call, received, noop)

@@ -27,8 +27,8 @@ from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import UNRESPONSIVE, WorkerState
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.plugin_errors import invalid_result
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.plugin_errors import build_result_error
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 _NEVER = 1 << 62
 #: With a larger table no partition is split: the table is one file of Nuwa (N3: at most 1 MB).
@@ -53,11 +53,11 @@ class ServiceMaster:
         self._policy = policy
         self._roles = tuple(description.roles.values())
         self._serving = description.serving_role if table is not None else -1
-        self._limits = description.partitions.limits() if description.partitions is not None else None
+        self._limits = description.partitions.build_hot_limits() if description.partitions is not None else None
         self.pool = WorkerPool([role.instances for role in self._roles], attempt)
         self.failures = Failures(description.roles, self.pool, config)
         if table is not None and table.token:
-            self.failures.ran_before()
+            self.failures.note_earlier_run()
         self.assignment = PartitionAssignment(table or Table(attempt, 0, 0, 0, ()), attempt)
         #: Former workers that still are owners in the table, and the time until which they may serve.
         self.departed: dict[int, int] = {}
@@ -112,7 +112,7 @@ class ServiceMaster:
         self._holdings = dict(holdings)
         self._queried = dict.fromkeys(machine for _, machine in holdings)
         self.is_held = True
-        for worker in self.assignment.owners():
+        for worker in self.assignment.list_owners():
             self.departed[worker] = now_ns + self._config.wait_ns
 
     def adopt(self, machine: str, states: Iterable[WorkerState], now_ns: int) -> None:
@@ -121,7 +121,7 @@ class ServiceMaster:
             is_known = state.worker in self.pool.workers or state.worker in self._dismissed
             if is_known or not 0 < state.unit <= len(self._roles):
                 continue
-            self.failures.ran_before()
+            self.failures.note_earlier_run()
             worker = self.pool.add(state.unit - 1, machine, state.worker)
             # The earlier master may have renewed its lease at the last moment.
             worker.until_ns = self.departed.pop(state.worker, now_ns + self._config.wait_ns)
@@ -168,7 +168,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def _choose_least_busy(self, role: int, machine: str, count: int) -> list[Worker]:
-        counts = self.assignment.counts()
+        counts = self.assignment.count_by_worker()
         there = sorted(self.pool.on(machine, role), key=lambda worker: (counts.get(worker.number, 0), -worker.number))
         return there[:count]
 
@@ -203,7 +203,7 @@ class ServiceMaster:
                 worker = self._take_back_late_worker(role, machine, number)
             if worker is not None:
                 worker.ready = True
-                self.failures.came_up(worker.role)
+                self.failures.on_worker_started(worker.role)
                 self.pool.effects.assigns.append((machine, number, worker.role))
         self._settle(now_ns)
 
@@ -232,7 +232,7 @@ class ServiceMaster:
                     self.pool.effects.gone[key] = self.pool.effects.gone.get(key, 0) + 1
                 elif not worker.revoked:
                     self.pool.record_enforced(worker)
-                self.failures.of_worker(worker.role, reason)
+                self.failures.on_worker_failed(worker.role, reason)
                 self.failures.count_against_machine(machine, reason)
                 self._depart(worker, 0)
             elif number in self.departed:
@@ -263,13 +263,13 @@ class ServiceMaster:
     def _dismiss_departed(self) -> None:
         """Dismiss the former workers that still own partitions, except those that may yet be adopted."""
         for number in self.departed:
-            rows = self.assignment.of(number)
+            rows = self.assignment.list_partitions(number)
             if rows and number not in self._dismissed and rows[0].machine not in self._queried:
                 self._dismissed[number] = None
                 self._send_dismissal(number)
 
     def _send_dismissal(self, number: int) -> None:
-        if rows := self.assignment.of(number):
+        if rows := self.assignment.list_partitions(number):
             self.pool.effects.holds.append(HoldCommand(number, rows[0].machine, _DISMISSAL, ()))
 
     def _check_dismissal(self, number: int, holds: Holds, now_ns: int) -> None:
@@ -348,7 +348,7 @@ class ServiceMaster:
                 self._hand_over(partition, now_ns, "moved")
         # If its lease had expired meanwhile, it has not loaded its assigned partitions. It cannot do so before it renews
         # the lease, so the Hold is resent then.
-        worker.is_behind = any(has.get(row.partition) != row.token for row in assignment.for_worker(worker.number))
+        worker.is_behind = any(has.get(row.partition) != row.token for row in assignment.list_rows_to_hold(worker.number))
 
     def hold_again(self, number: int, sent: int, now_ns: int) -> None:
         """Resend the partition assignment to a worker that did not answer."""
@@ -393,7 +393,7 @@ class ServiceMaster:
             self._gathered = len(candidates) >= wanted or now_ns >= self._gather_ns
         if not self._gathered or not candidates:
             return
-        counts, load = self.assignment.counts(), self._load_of_workers()
+        counts, load = self.assignment.count_by_worker(), self._load_of_workers()
         for number in list(self.assignment.free):
             worker = min(
                 candidates,
@@ -423,12 +423,12 @@ class ServiceMaster:
     def _drain(self, now_ns: int) -> None:
         """Move partitions off the draining workers, and stop each of these workers once it has none left."""
         for worker in [pool_worker for pool_worker in self.pool.workers.values() if pool_worker.draining]:
-            rows = self.assignment.of(worker.number)
+            rows = self.assignment.list_partitions(worker.number)
             if not rows and not any(row.worker == worker.number for row in self.assignment.durable.values()):
                 self.pool.stop(worker)
                 continue
             candidates = self._list_candidates(now_ns)
-            counts = self.assignment.counts()
+            counts = self.assignment.count_by_worker()
             for row in rows:
                 if candidates and self.assignment.is_settled(row.number):
                     target = min(candidates, key=lambda candidate: (counts.get(candidate.number, 0), candidate.number))
@@ -445,9 +445,9 @@ class ServiceMaster:
                 self._relieve(now_ns)
         self._settle(now_ns)
 
-    def next_check_ns(self) -> int:
+    def compute_next_check_ns(self) -> int:
         """The latest time for the next call of :meth:`wake`."""
-        owners = set(self.assignment.owners())
+        owners = set(self.assignment.list_owners())
         live = [worker.until_ns for worker in self.pool.workers.values() if worker.number in owners and worker.until_ns]
         gone = [until_ns for number, until_ns in self.departed.items() if number in owners]
         # Nothing is placed during recovery; the check is rescheduled when recovery ends.
@@ -464,7 +464,7 @@ class ServiceMaster:
             if pool_worker.until_ns <= now_ns and (pool_worker.until_ns or pool_worker.serves)
         ]
         for number in (*over, *[silent_worker.number for silent_worker in silent]):
-            for row in self.assignment.of(number):
+            for row in self.assignment.list_partitions(number):
                 self._hand_over(row.number, now_ns, "expired")
         for number in over:
             del self.departed[number]
@@ -479,7 +479,7 @@ class ServiceMaster:
                 del until[number]
         candidates = {candidate.number: candidate for candidate in self._list_candidates(now_ns)}
         load = dict.fromkeys(candidates, 0.0)
-        counts = self.assignment.counts()
+        counts = self.assignment.count_by_worker()
         partitions = []
         rows = sorted([row for row in self.assignment.rows.values() if row.worker in candidates], key=lambda row: row.low)
         behind = {row.number: other for row, other in pairwise(rows) if row.high == other.low}
@@ -507,7 +507,7 @@ class ServiceMaster:
                     if moves and self.assignment.rows[step.partition].worker != step.worker:
                         self._leave(step.partition, candidates[step.worker])
                 case _:
-                    raise invalid_result(self._policy, "relieve", steps, "a list of Split, Merge and Move")
+                    raise build_result_error(self._policy, "relieve", steps, "a list of Split, Merge and Move")
 
     def _is_quiet(self, partition: int) -> bool:
         """Whether a partition may be changed: its cooldown is over and its row in the durable table is current."""
@@ -534,7 +534,7 @@ class ServiceMaster:
 
     def _divide_load(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
         """Divide the parents' request rates and sizes evenly among the children, and start the children's cooldown."""
-        rate = plain_sum([self.rates.pop(parent, 0.0) for parent in parents])
+        rate = sum_sequentially([self.rates.pop(parent, 0.0) for parent in parents])
         size_bytes = sum([self._sizes.pop(parent, 0) for parent in parents])
         for child in children:
             self.rates[child], self._sizes[child] = rate / len(children), size_bytes // len(children)
@@ -565,5 +565,5 @@ class ServiceMaster:
             if worker.dirty and worker.serves:
                 worker.dirty = worker.is_behind = False
                 worker.sent += 1
-                rows = self.assignment.for_worker(worker.number)
+                rows = self.assignment.list_rows_to_hold(worker.number)
                 self.pool.effects.holds.append(HoldCommand(worker.number, worker.machine, worker.sent, rows))

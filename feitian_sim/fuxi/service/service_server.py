@@ -25,8 +25,8 @@ from feitian_sim.fuxi.service.program import WorkerProgram
 from feitian_sim.fuxi.service.service_calls import ServiceCalls
 from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.shared import ServiceCell
-from feitian_sim.fuxi.service.table import Partition, Table, new_table
-from feitian_sim.fuxi.service.table_file import TableFile, session_name
+from feitian_sim.fuxi.service.table import Partition, Table, create_table
+from feitian_sim.fuxi.service.table_file import TableFile, format_session_name
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkerSpec
 from feitian_sim.kuafu import IncomingCall
@@ -55,7 +55,7 @@ class ServiceServer(AppMasterServer):
         plans: list[object] = [*self._plans]
         self._pins_paths = {role: plan.pins_path for role, plan in enumerate(plans) if isinstance(plan, PinsWorkers)}
         self._pins: dict[int, Pins] = {}
-        self._nuwa = host.nuwa(session_name(self._app, self._attempt), timeout_ns=cell.config.session)
+        self._nuwa = host.nuwa(format_session_name(self._app, self._attempt), timeout_ns=cell.config.session)
         self._file = TableFile(
             sim=self._sim,
             owner=self._owner,
@@ -67,7 +67,7 @@ class ServiceServer(AppMasterServer):
         )
         host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
         self._clock.on_change(self._owner, self._on_clock_changed)
-        self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
+        self._folders = PartitionFolders(self._sim, self._owner, self._create_pangu_client, self._app, host.config.retry)
 
     def _step_down(self) -> None:
         """Stop acting as master for good, release the lock, and exit."""
@@ -76,17 +76,17 @@ class ServiceServer(AppMasterServer):
         self._has_table = False
         self._host.step_down(self._nuwa)
 
-    def _pangu(self) -> PanguClient:
+    def _create_pangu_client(self) -> PanguClient:
         assert self._host.pangu is not None, "a service with partitions is rejected in a cell without Pangu"
-        return self._host.pangu(session_name(self._app, self._attempt))
+        return self._host.pangu(format_session_name(self._app, self._attempt))
 
     def _plan(self, role: int) -> ServePlan | WorkerProgram | None:
         """Return the serving plan for the role that serves partitions; for other roles, their program or None."""
         of, config, fuxi = self._service.partitions, self._roles[role], self._host.config
         if of is None or role != self._service.serving_role:
-            return self._cell.worker_program(config.program) if config.program else None
+            return self._cell.get_worker_program(config.program) if config.program else None
         plain = PlainProgram.of(config.service, of.commit_every)
-        program = self._cell.program(config.program) if config.program else plain
+        program = self._cell.get_partition_program(config.program) if config.program else plain
         return ServePlan(self._cell, fuxi.call, fuxi.retry, config.threads, program, config.admission)
 
     # Startup
@@ -113,7 +113,7 @@ class ServiceServer(AppMasterServer):
         of = self._service.partitions
         assert of is not None, "only a service with partitions has a table"
         if table is None:
-            claimed = new_table(of.first_keys(), self._attempt)
+            claimed = create_table(of.compute_first_keys(), self._attempt)
         elif table.attempt > self._attempt:
             # This master has been replaced, and got the lock only because its successor has ended.
             self._step_down()
@@ -131,7 +131,7 @@ class ServiceServer(AppMasterServer):
         if self.core is not None or self._held is None or not self._has_table or len(self._pins) < len(self._pins_paths):
             return
         of = self._service.partitions
-        policy = self._cell.policy(of.hot.kind if of is not None else "leave-alone")
+        policy = self._cell.resolve_hotspot_policy(of.hot.kind if of is not None else "leave-alone")
         now_ns = self._clock.monotonic_ns
         core = self.core = ServiceMaster(self._service, self._table, self._attempt, self._cell.config, policy, now_ns)
         core.pool.pins.update(self._pins)
@@ -167,7 +167,7 @@ class ServiceServer(AppMasterServer):
                 starting = [worker.number for worker in there if worker.role == role and not worker.ready]
                 if starting:
                     # The command is idempotent. A Tubo that lost it starts the workers now.
-                    self.calls.start(machine, self._spec(role), starting)
+                    self.calls.start(machine, self._build_worker_spec(role), starting)
             known = [worker.number for worker in there if worker.ready]
             self.calls.query(machine, partial(self._on_workers_listed, machine, known))
 
@@ -213,7 +213,7 @@ class ServiceServer(AppMasterServer):
             self.link.end(False, effects.ended)
             return
         for (machine, role), workers in effects.starts.items():
-            self.calls.start(machine, self._spec(role), workers)
+            self.calls.start(machine, self._build_worker_spec(role), workers)
         self._return_units(effects)
         for role, delta in effects.wants:
             wanted = self._roles[role]
@@ -235,7 +235,7 @@ class ServiceServer(AppMasterServer):
             self._sim.emit(PartitionsMerged(self._app, merge.first, merge.second, merge.merged))
         self._folders.delete(effects.unneeded)
         self._save(core)
-        self._wake_at(core.next_check_ns())
+        self._wake_at(core.compute_next_check_ns())
 
     def _list_avoided(self, accepted: tuple[str, ...]) -> tuple[str, ...]:
         """Return all machines but the ``accepted`` ones; none if that is empty."""
@@ -282,7 +282,7 @@ class ServiceServer(AppMasterServer):
     def _on_split_key(self, row: Partition, middle: Middle) -> None:
         self.update_core("split", row, middle.key)
 
-    def _spec(self, role: int) -> WorkerSpec:
+    def _build_worker_spec(self, role: int) -> WorkerSpec:
         return WorkerSpec(role + 1, self._vectors[role], self._roles[role].package)
 
     # The table
@@ -317,4 +317,4 @@ class ServiceServer(AppMasterServer):
     def _on_clock_changed(self) -> None:
         if self.core is not None:
             self._check_ns = -1
-            self._wake_at(self.core.next_check_ns())
+            self._wake_at(self.core.compute_next_check_ns())

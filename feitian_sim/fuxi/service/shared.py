@@ -30,7 +30,7 @@ class ServingProcess(Protocol):
         """Answer a :class:`~feitian_sim.fuxi.service.messages.Request`."""
         ...
 
-    def middle(self, call: IncomingCall) -> None:
+    def serve_split_key(self, call: IncomingCall) -> None:
         """Answer an :class:`~feitian_sim.fuxi.service.messages.GetSplitKey`."""
         ...
 
@@ -45,7 +45,7 @@ class RequestDispatcher:
         self.endpoint = endpoint
         self._serving: dict[tuple[str, int], ServingProcess] = {}
         endpoint.serve(Hold, self._hold, NOTIFY_WORKERS)
-        endpoint.serve(GetSplitKey, self._middle, NOTIFY_WORKERS)
+        endpoint.serve(GetSplitKey, self._serve_split_key, NOTIFY_WORKERS)
         endpoint.serve(Request, self._request, WRITE_PARTITION)
         endpoint.serve(ReadRequest, self._request, READ_PARTITION)
 
@@ -65,13 +65,13 @@ class RequestDispatcher:
         else:
             serving.owner.run(serving.hold, call)
 
-    def _middle(self, call: IncomingCall) -> None:
+    def _serve_split_key(self, call: IncomingCall) -> None:
         message: GetSplitKey = call.message
         serving = self._serving.get((message.app, message.worker))
         if serving is None:
             call.reply(Middle(b""))
         else:
-            serving.owner.run(serving.middle, call)
+            serving.owner.run(serving.serve_split_key, call)
 
     def _request(self, call: IncomingCall) -> None:
         message: Request | ReadRequest = call.message
@@ -94,14 +94,14 @@ class ServiceCell:
         self._own = own if own is not None else {}
         self._dispatchers: dict[str, RequestDispatcher] = {}
 
-    def dispatcher(self, endpoint: Endpoint) -> RequestDispatcher:
+    def ensure_dispatcher(self, endpoint: Endpoint) -> RequestDispatcher:
         """The dispatcher of a machine; a new one for each incarnation of its worker runtime."""
         dispatcher = self._dispatchers.get(endpoint.address)
         if dispatcher is None or dispatcher.endpoint is not endpoint:
             dispatcher = self._dispatchers[endpoint.address] = RequestDispatcher(endpoint)
         return dispatcher
 
-    def policy(self, kind: str) -> HotspotPolicy:
+    def resolve_hotspot_policy(self, kind: str) -> HotspotPolicy:
         """A hot-spot policy by its name, or the user's own. Raises ScenarioError if there is none."""
         if kind in HOTSPOT:
             return HOTSPOT[kind]()
@@ -110,14 +110,14 @@ class ServiceCell:
             raise ScenarioError(f"{kind} is not loaded, or has no relieve(partitions, workers, limits)")
         return own
 
-    def worker_program(self, reference: str) -> WorkerProgram:
+    def get_worker_program(self, reference: str) -> WorkerProgram:
         """Return the program of a role without partitions. Raises ScenarioError if it is not loaded."""
         program = self.programs.get(reference) or self._own.get(reference)
         if not isinstance(program, WorkerProgram):
             raise ScenarioError(f"{reference} is not loaded, or has no run(context)")
         return program
 
-    def program(self, reference: str) -> PartitionProgram:
+    def get_partition_program(self, reference: str) -> PartitionProgram:
         """Return the program of the role that serves partitions. Raises ScenarioError if it is not loaded."""
         program = self.programs.get(reference) or self._own.get(reference)
         if not isinstance(program, PartitionProgram):

@@ -18,7 +18,7 @@ _KEY_BYTES = 8
 _ROW_BYTES = 100
 
 
-def integer_key(number: int) -> bytes:
+def encode_integer_key(number: int) -> bytes:
     """Encode an integer as a key, preserving sort order."""
     return number.to_bytes(_KEY_BYTES)
 
@@ -87,7 +87,7 @@ def decode_table(data: bytes) -> Table:
     return Table(attempt, number, last, token, partitions)
 
 
-def new_table(bounds: Sequence[bytes], attempt: int) -> Table:
+def create_table(bounds: Sequence[bytes], attempt: int) -> Table:
     """The table of a new service: partitions that start at these keys, without owners."""
     ends = (*bounds[1:], b"")
     rows = tuple(Partition(place, low, high) for place, (low, high) in enumerate(zip(bounds, ends, strict=True), 1))
@@ -103,6 +103,6 @@ class Routes:
         self.partitions = partitions
         self._lows = [partition.low for partition in partitions]
 
-    def of(self, key: bytes) -> Partition:
+    def get_partition(self, key: bytes) -> Partition:
         """The partition of a key."""
         return self.partitions[bisect_right(self._lows, key) - 1]

@@ -25,7 +25,7 @@ FOLDER = "/fuxi/services/"
 _LAST_HOLDER = "attempt"
 
 
-def table_path(app: str) -> str:
+def format_table_path(app: str) -> str:
     """The path of a service's table."""
     return f"{FOLDER}{app}/table"
 
@@ -35,7 +35,7 @@ def lock_folder(app: str) -> str:
     return f"{FOLDER}{app}/master/"
 
 
-def session_name(app: str, attempt: int) -> str:
+def format_session_name(app: str, attempt: int) -> str:
     """The name of a ServiceMaster as a client of Nuwa and Pangu."""
     return f"fuxi.service.{app}.{attempt}"
 
@@ -79,7 +79,7 @@ class TableFile:
             sim, owner, client, lock_folder(app), self._on_lock_acquired, replaced, value=str(attempt).encode()
         )
         self._then: Callable[[], object] = replaced
-        self._file = VersionedFile(client, table_path(app))
+        self._file = VersionedFile(client, format_table_path(app))
         client.on_session_end.append(replaced)
 
     @property

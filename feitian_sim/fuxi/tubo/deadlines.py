@@ -30,7 +30,7 @@ class Deadlines:
     def watch(self, worker: WorkerProcess, now_ns: int) -> None:
         """Schedule a worker for detection at the next memory check, if it exceeds its memory limit."""
         if self.overuses(worker):
-            due_ns = self.next_check_ns(now_ns)
+            due_ns = self.compute_next_check_ns(now_ns)
             self._over.append((due_ns, worker))
             self.add(due_ns)
 
@@ -38,7 +38,7 @@ class Deadlines:
         """Whether a worker exceeds its memory limit."""
         return worker.spec.memory_bytes > worker.unit.vector[_MEMORY] * self._config.memory_slack
 
-    def next_check_ns(self, now_ns: int) -> int:
+    def compute_next_check_ns(self, now_ns: int) -> int:
         """The time of the next check of memory."""
         every_ns = self._config.watch_every
         return (now_ns // every_ns + 1) * every_ns
@@ -68,6 +68,6 @@ class Deadlines:
         for due_ns, _ in self._over:
             self.add(due_ns)
         for app in table.live:
-            table.rest(app)
+            table.deactivate_if_idle(app)
             for unit in app.units.values():
                 self.add_unit(unit)

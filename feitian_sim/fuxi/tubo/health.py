@@ -37,6 +37,6 @@ class LaunchHistory:
         return BEST if count < _FEWEST else BEST * sum(self._last) // count
 
 
-def health(launches: int, working_disks: int, disks: int) -> int:
+def compute_health(launches: int, working_disks: int, disks: int) -> int:
     """Return a machine's health score: the lower of its launch score and its percentage of working disks."""
     return min(launches, BEST * working_disks // disks if disks else BEST)

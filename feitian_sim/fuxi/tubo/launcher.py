@@ -66,7 +66,7 @@ class Launcher:
         if process.owner is None:
             kind = "master" if isinstance(process, LocalMaster) else "worker"
             name = f"fuxi.{kind} {process.app.name}/{process.number}@{self._machine.name}"
-            self._table.own(process, self._sim.owner(name))
+            self._table.attach_owner(process, self._sim.owner(name))
             self._machine.free_memory.reclaim()
             if self._sim.facts.wants(ProcessStarted):
                 self._emit_started(process)
@@ -165,11 +165,11 @@ class MasterLauncher:
         whole = process.owner
         assert whole is not None, process
         # All work of the process but its sessions in Nuwa, which it may still have to close after it has stepped down.
-        owner = whole.part(whole.name)
+        owner = whole.create_part(whole.name)
         owner.on_death(whole.kill)
         self._ports += 1
-        credential = parts.identities.module(APPLICATION_ROLE, machine.name)
-        endpoint = parts.kuafu.endpoint(owner, machine, FIRST_APPLICATION_PORT + self._ports, credential)
+        credential = parts.identities.issue_for_module(APPLICATION_ROLE, machine.name)
+        endpoint = parts.kuafu.open_endpoint(owner, machine, FIRST_APPLICATION_PORT + self._ports, credential)
         endpoint.serve(Probe, answer_probe, NOTIFY_APPLICATION)
         process.address = endpoint.address
         pangu = parts.pangu

@@ -156,7 +156,7 @@ class Processes:
         elif reason in _FREED:
             self._report(process, reason)
         self.table.forget_if_done(process.app)
-        self.table.rest(process.app)
+        self.table.deactivate_if_idle(process.app)
 
     def _return_unused(self, unit: LocalUnit, count: int) -> None:
         """Return ``count`` unused resource grants to the FuxiMaster."""
@@ -182,7 +182,7 @@ class Processes:
         for app in self.table.live:
             for unit in app.units.values():
                 self._enforce(unit, now_ns)
-                self._time_out(unit, now_ns)
+                self._expire_allocations(unit, now_ns)
         self.due.mark_checked(self.table, now_ns)
         return self._take()
 
@@ -190,7 +190,7 @@ class Processes:
         due = sum(count for due_ns, count in unit.revoked if due_ns <= now_ns)
         if not due:
             return
-        there = [process for process in self._processes_of(unit) if process.owner is not None]
+        there = [process for process in self._list_processes(unit) if process.owner is not None]
         due -= sum(process.state == ENDING for process in there)
         # The process that started last loses the least work.
         for process in reversed(there):
@@ -200,13 +200,13 @@ class Processes:
                 self._end_process(process, "revoked")
                 due -= 1
 
-    def _processes_of(self, unit: LocalUnit) -> list[Process]:
+    def _list_processes(self, unit: LocalUnit) -> list[Process]:
         app = unit.app
         if unit.number == 0:
             return [app.master] if app.master is not None else []
         return [worker for worker in app.workers.values() if worker.unit is unit]
 
-    def _time_out(self, unit: LocalUnit, now_ns: int) -> None:
+    def _expire_allocations(self, unit: LocalUnit, now_ns: int) -> None:
         before_ns = now_ns - self._config.allocation_timeout
         while unit.waiting and unit.waiting[0].requested_ns <= before_ns:
             self._drop_unallowed(unit.waiting.popleft())

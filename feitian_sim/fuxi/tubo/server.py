@@ -33,7 +33,7 @@ from feitian_sim.fuxi.trace_facts import (
     MachineOffered,
     MemoryOverused,
     WorkerCommand,
-    amounts_of,
+    format_amounts,
 )
 from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect, Kill, NotifyApp, Start
 from feitian_sim.fuxi.tubo.environment import TuboContext
@@ -88,7 +88,7 @@ class TuboServer:
         # The health score that was last sent to the FuxiMaster, and the launch score at the last check.
         self._health = self._launch_score = 100
         self.core = Tubo(machine.name, self._incarnation, parts.capacity_of(machine), self.table, config.tubo)
-        self._packages.serve(process.endpoint, self._source() if parts.pangu is not None else None)
+        self._packages.serve(process.endpoint, self._create_package_source() if parts.pangu is not None else None)
         self._launcher = Launcher(
             sim=self._sim,
             owner=process.owner,
@@ -102,7 +102,7 @@ class TuboServer:
         )
         self._exit_notifier = ExitNotifier(process.endpoint, machine.name, config.call, config.retry)
         self.table.watcher = self._on_process_died
-        machine.on_disks = partial(process.later, 0, self._check_health)
+        machine.on_disks = partial(process.call_later, 0, self._check_health)
         process.owner.on_death(self._stop_watching)
         assert self.heartbeats is not None, "its heartbeats were not set"
         directory = parts.directory(machine)
@@ -110,9 +110,9 @@ class TuboServer:
         # The score may have changed while a registration was in flight.
         self._registration.on_elide = lambda elided: self._check_health() if elided else None
         if self._sim.facts.wants(MachineOffered):
-            self._sim.emit(MachineOffered(machine.name, amounts_of(parts.capacity_of(machine))))
+            self._sim.emit(MachineOffered(machine.name, format_amounts(parts.capacity_of(machine))))
         self._adopt()
-        epoch = parts.leader.epoch()
+        epoch = parts.leader.get_epoch()
         if epoch and not self._sim.now:
             self.core.on_welcome(Welcome(epoch, ()), 0)
         self._registration.start()
@@ -124,8 +124,8 @@ class TuboServer:
     def _serve_commands(self) -> None:
         serve = self.process.serve
         start_master = self._order(lambda core, message, now: core.start_master(message, now))
-        serve(Allow, self._when_known(self._allow), NOTIFY_TUBO)
-        serve(StartMaster, self._when_known(start_master), NOTIFY_TUBO)
+        serve(Allow, self._require_registration(self._allow), NOTIFY_TUBO)
+        serve(StartMaster, self._require_registration(start_master), NOTIFY_TUBO)
         serve(EndMaster, self._order(lambda core, message, _: core.end_master(message)), NOTIFY_TUBO)
         serve(EndApp, self._order(lambda core, message, now: core.end_app(message, now)), NOTIFY_TUBO)
         serve(StartWorkers, self._order(lambda core, message, now: core.start_workers(message, now)), NOTIFY_TUBO)
@@ -134,7 +134,7 @@ class TuboServer:
     def _adopt(self) -> None:
         """Adopt the existing processes: running, starting or ending."""
         now_ns = self._sim.now
-        there = self.table.processes()
+        there = self.table.list_processes()
         for process in there:
             if process.state == STARTING:
                 self._launcher.start(process)
@@ -157,11 +157,13 @@ class TuboServer:
             masters = sum(isinstance(process, LocalMaster) for process in there)
             self._sim.emit(TuboAdopted(self.machine.name, len(there) - masters, masters))
 
-    def _source(self) -> PanguSource:
+    def _create_package_source(self) -> PanguSource:
         parts = self._parts
-        return PanguSource(parts.datacenter.network, self.process.endpoint, parts.config.packages, self._pangu_here)
+        return PanguSource(
+            parts.datacenter.network, self.process.endpoint, parts.config.packages, self._ensure_pangu_client
+        )
 
-    def _pangu_here(self) -> PanguClient:
+    def _ensure_pangu_client(self) -> PanguClient:
         assert self._parts.pangu is not None, "a cell without Pangu has no packages"
         if self._pangu is None:
             name = f"{TUBO_ROLE}@{self.machine.name}#{self._incarnation}"
@@ -170,7 +172,7 @@ class TuboServer:
 
     # Commands
 
-    def _when_known(self, order: Callable[[IncomingCall], None]) -> Callable[[IncomingCall], None]:
+    def _require_registration(self, order: Callable[[IncomingCall], None]) -> Callable[[IncomingCall], None]:
         """Wrap a command handler so that it rejects commands while the Tubo is registering.
 
         The Hello in flight does not include the command, so the reply to that Hello would undo it.
@@ -243,7 +245,7 @@ class TuboServer:
             if self._wake is not None:
                 self._wake.cancel()
             self._wakes_ns = due_ns
-            self._wake = self.process.later(max(0, due_ns - self._sim.now), self._on_wake_timer)
+            self._wake = self.process.call_later(max(0, due_ns - self._sim.now), self._on_wake_timer)
 
     def _on_wake_timer(self) -> None:
         self._wake = None
@@ -264,14 +266,14 @@ class TuboServer:
             if self._sim.facts.wants(WorkerReady):
                 self._emit_ready(process)
             self._emit_overuse(process)
-            self._runtime.ready(process)
+            self._runtime.on_worker_ready(process)
         self._check_health()
 
     def _probe_master(self, master: LocalMaster) -> None:
         """Probe an application master until it or this Tubo ends."""
         master_owner = master.owner
         assert master_owner is not None, master
-        owner = self.process.owner.part(f"prober of {master_owner.name}")
+        owner = self.process.owner.create_part(f"prober of {master_owner.name}")
         master_owner.on_death(owner.kill)
         prober = Prober(
             datacenter=self._parts.datacenter,
@@ -299,7 +301,7 @@ class TuboServer:
     def _emit_overuse(self, process: WorkerProcess) -> None:
         if self.core.due.overuses(process) and self._sim.facts.wants(MemoryOverused):
             name = (self.machine.name, process.app.name, process.unit.number, process.number)
-            self._sim.emit(MemoryOverused(*name, self.core.due.next_check_ns(self._sim.now)))
+            self._sim.emit(MemoryOverused(*name, self.core.due.compute_next_check_ns(self._sim.now)))
 
     def _on_launch_failed(self, process: Process, reason: str) -> None:
         self._run(self.core.on_launch_failed(process, reason))
@@ -314,13 +316,13 @@ class TuboServer:
 
     # Registration and heartbeats
 
-    def _disks(self) -> tuple[int, int]:
+    def _count_disks(self) -> tuple[int, int]:
         disks = self.machine.disks
         return sum(disk.works and not disk.failed for disk in disks), len(disks)
 
-    def hello(self) -> Hello:
+    def build_hello(self) -> Hello:
         """Build the registration message, which lists the machine's resources and running processes."""
-        hello = self.core.hello(*self._disks())
+        hello = self.core.build_hello(*self._count_disks())
         self._health = hello.health
         return hello
 
@@ -333,7 +335,7 @@ class TuboServer:
 
     def heartbeat(self) -> Beat:
         """Build a heartbeat with the machine's health score."""
-        self._health = self.core.health(*self._disks())
+        self._health = self.core.compute_health(*self._count_disks())
         return Beat(self.machine.name, self._incarnation, self._health)
 
     def accept_heartbeat_reply(self, reply: Ack) -> int:
@@ -346,7 +348,7 @@ class TuboServer:
         """Report what has changed to the FuxiMaster."""
         if not self._registration.known_to or self._reporting:
             return
-        updates = self.core.updates.next()
+        updates = self.core.updates.prepare_next()
         if updates is not None:
             self._reporting = True
             answered = partial(self._on_report_answered, updates)
@@ -361,7 +363,7 @@ class TuboServer:
         self._report()
 
     def _on_report_failed(self, _: CallError) -> None:
-        self.process.later(self._config.retry, self._report_again)
+        self.process.call_later(self._config.retry, self._report_again)
 
     def _report_again(self) -> None:
         self._reporting = False
@@ -371,8 +373,8 @@ class TuboServer:
         """Report a changed health score at once, since the simulator may skip routine heartbeats."""
         before, self._launch_score = self._launch_score, self.core.launch_score
         if self._launch_score < self._config.disable.health <= before:
-            self.process.later(self._config.disable.reenable_after, self._forget_launches)
-        if self.core.health(*self._disks()) != self._health:
+            self.process.call_later(self._config.disable.reenable_after, self._forget_launches)
+        if self.core.compute_health(*self._count_disks()) != self._health:
             self._registration.beat()
 
     def _forget_launches(self) -> None:

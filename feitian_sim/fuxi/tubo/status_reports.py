@@ -55,7 +55,7 @@ class StatusReports:
         """Whether any updates have not been put into a message yet."""
         return bool(self._freed or self._masters)
 
-    def next(self) -> MachineUpdates | None:
+    def prepare_next(self) -> MachineUpdates | None:
         """The message to send now, the same until it is answered; None when there is nothing to report."""
         if self.in_flight is None and self.pending:
             self.seq += 1

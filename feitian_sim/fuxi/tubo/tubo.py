@@ -12,7 +12,7 @@ from feitian_sim.fuxi.messages import Ack, Allow, Allowance, EndApp, EndMaster, 
 from feitian_sim.fuxi.process_table import WAITING, LocalApp, LocalMaster, LocalUnit, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect
-from feitian_sim.fuxi.tubo.health import health
+from feitian_sim.fuxi.tubo.health import compute_health
 from feitian_sim.fuxi.tubo.processes import Processes
 from feitian_sim.fuxi.worker_messages import StartWorkers, StopWorkers
 
@@ -29,12 +29,12 @@ class Tubo(Processes):
 
     # The FuxiMaster
 
-    def hello(self, working_disks: int, disks: int) -> Hello:
+    def build_hello(self, working_disks: int, disks: int) -> Hello:
         """Build the Hello message with the machine's full state, including changes not reported yet."""
         table = self.table
         self.updates.clear()
         self._reported = tuple(table.apps)
-        running, masters = table.list_running(), table.masters()
+        running, masters = table.list_running(), table.list_masters()
         reported = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
         return Hello(
             self._machine,
@@ -42,7 +42,7 @@ class Tubo(Processes):
             self._capacity,
             running,
             masters,
-            self.health(working_disks, disks),
+            self.compute_health(working_disks, disks),
             epoch=table.epoch,
             received=table.received,
             seq=self.updates.seq,
@@ -59,9 +59,9 @@ class Tubo(Processes):
         """The share of recent launches that succeeded, in percent."""
         return self._launches.score
 
-    def health(self, working_disks: int, disks: int) -> int:
+    def compute_health(self, working_disks: int, disks: int) -> int:
         """The health score of the machine."""
-        return health(self._launches.score, working_disks, disks)
+        return compute_health(self._launches.score, working_disks, disks)
 
     def on_welcome(self, message: Welcome, now_ns: int) -> list[Effect]:
         """Handle the reply to a registration, ending the applications that the FuxiMaster does not know."""
@@ -98,8 +98,8 @@ class Tubo(Processes):
         return Ack(table.epoch), self._take()
 
     def _apply_allowance(self, change: Allowance, now_ns: int, grace_ns: int) -> None:
-        app = self.table.app(change.app)
-        unit = app.unit(change.unit, change.vector)
+        app = self.table.ensure_app(change.app)
+        unit = app.ensure_unit(change.unit, change.vector)
         unit.resize(change.vector)
         self._effects.append(AllowanceApplied(change.app, change.unit, change.delta))
         if change.delta > 0:
@@ -120,14 +120,14 @@ class Tubo(Processes):
         """Start an application master as soon as its resource grant has arrived."""
         if message.epoch < self.table.epoch:
             return Ack(self.table.epoch), []
-        app = self.table.app(message.app)
+        app = self.table.ensure_app(message.app)
         present = app.master
         if app.ended or (present is not None and present.number >= message.attempt):
             return Ack(self.table.epoch), []
         if present is not None:
             self._end_process(present, "replaced")
             return f"attempt {present.number} of {app.name} is being ended", self._take()
-        unit = app.unit(0, message.vector)
+        unit = app.ensure_unit(0, message.vector)
         app.master = LocalMaster(app, unit, message, now_ns)
         unit.waiting.append(app.master)
         self._serve(unit, now_ns)
@@ -164,13 +164,13 @@ class Tubo(Processes):
 
     def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Start workers once their resources are granted. A string reply is the reason for a rejection."""
-        app = self.table.app(message.app)
+        app = self.table.ensure_app(message.app)
         rejected = self._check_attempt(app, message.attempt)
         if rejected:
             return rejected, []
         app.address = message.address
         spec = message.spec
-        unit = app.unit(spec.unit, spec.vector)
+        unit = app.ensure_unit(spec.unit, spec.vector)
         for number in message.workers:
             if number not in app.workers and number not in app.past:
                 worker = app.workers[number] = WorkerProcess(app, unit, number, spec, now_ns)
@@ -184,7 +184,7 @@ class Tubo(Processes):
 
     def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Stop workers, and return their unused resource grants to the FuxiMaster."""
-        app = self.table.app(message.app)
+        app = self.table.ensure_app(message.app)
         rejected = self._check_attempt(app, message.attempt)
         if rejected:
             return rejected, []

@@ -74,13 +74,13 @@ class WorkerCores:
         computation.then(*computation.args)
         # Only after the callback, which may have started the next work.
         if not self._in_flight:
-            self.rest()
+            self.stop_charging()
 
     def measure_left_ns(self) -> int:
         """Return the time that the computations in progress would still take on a healthy machine."""
         return sum(max(0, each.left_ns - int((self._sim.now - each.since_ns) / self._pace)) for each in self._in_flight)
 
-    def rest(self) -> None:
+    def stop_charging(self) -> None:
         """Stop charging CPU time and energy, because the worker is idle or has died."""
         if self._work:
             self._computing.energy.end(self._work)
@@ -123,7 +123,7 @@ class Computing:
         """Reread the slowdown factor after the runtime has restarted, which killed all earlier workers."""
         self.pace = self._pace_now()
 
-    def cores_of(self, worker: WorkerProcess, owner: Owner) -> WorkerCores:
+    def create_cores(self, worker: WorkerProcess, owner: Owner) -> WorkerCores:
         """Create and register the CPU cores of a live worker before its first computation."""
         cores = WorkerCores(self, worker, owner)
         self._workers[cores] = None
@@ -132,14 +132,14 @@ class Computing:
 
     def _on_worker_died(self, cores: WorkerCores) -> None:
         del self._workers[cores]
-        cores.rest()
+        cores.stop_charging()
 
     def discount_pause(self, start_ns: int, end_ns: int) -> None:
         """Postpone all computations by a pause of the workers that ends now."""
         for cores in self._workers:
             cores.reschedule(self.pace, start_ns)
 
-    def pace_changed(self) -> None:
+    def on_pace_changed(self) -> None:
         """Apply a changed slowdown factor of the machine or the runtime to all workers."""
         pace = self._pace_now()
         if pace != self.pace:

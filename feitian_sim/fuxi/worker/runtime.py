@@ -70,8 +70,8 @@ class WorkerRuntime:
         self._pangu: dict[TrafficClass, PanguClient] = {}
         self._reporters: dict[str, Reporter] = {}
         self.owner = sim.owner(f"{WORKER_ROLE}@{machine.name}")
-        self.computing = Computing(machine, datacenter.energy, self.pace)
-        machine.cpu.on_pace(self.computing.pace_changed)
+        self.computing = Computing(machine, datacenter.energy, self.compute_slowdown)
+        machine.cpu.on_pace(self.computing.on_pace_changed)
         self.daemon = Daemon(machine, f"{WORKER_ROLE}@{machine.name}", WORKER_ROLE, self._boot)
 
     def _boot(self, owner: Owner) -> None:
@@ -80,25 +80,25 @@ class WorkerRuntime:
         self._pangu = {}
         self.computing.restart()
         owner.on_resume(self.computing.discount_pause)
-        self.endpoint: Endpoint = self._kuafu.endpoint(
-            owner, self.machine, WORKER_PORT, self._identities.module(WORKER_ROLE, self.machine.name)
+        self.endpoint: Endpoint = self._kuafu.open_endpoint(
+            owner, self.machine, WORKER_PORT, self._identities.issue_for_module(WORKER_ROLE, self.machine.name)
         )
-        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, ListWorkers: self._request}
+        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._serve_recall, ListWorkers: self._request}
         for message, handler in handlers.items():
             self.endpoint.serve(message, handler, NOTIFY_WORKERS)
         self.endpoint.serve(Probe, answer_probe, NOTIFY_WORKERS)
         owner.on_death(self._on_died)
 
     def _on_died(self) -> None:
-        for process in self._table.processes():
+        for process in self._table.list_processes():
             if isinstance(process, WorkerProcess) and process.owner is not None:
                 process.owner.kill()
 
-    def pace(self) -> float:
+    def compute_slowdown(self) -> float:
         """The factor by which the workers' computing takes longer than on a healthy machine."""
-        return self.machine.cpu.pace_of(self.owner)
+        return self.machine.cpu.compute_slowdown(self.owner)
 
-    def pangu(self, traffic_class: TrafficClass) -> PanguClient:
+    def ensure_pangu_client(self, traffic_class: TrafficClass) -> PanguClient:
         """Return the workers' Pangu client for a traffic class. Raises SimulatedError if there is no Pangu."""
         client = self._pangu.get(traffic_class)
         if client is None:
@@ -112,20 +112,20 @@ class WorkerRuntime:
 
     # From the Tubo
 
-    def ready(self, worker: WorkerProcess) -> None:
+    def on_worker_ready(self, worker: WorkerProcess) -> None:
         """A worker is up: notify its application master."""
         if self.daemon.alive and worker.queue:
             # It has work already. Its result will show that the worker is ready.
             self._start_next(worker)
         elif self.daemon.alive:
-            self._reporter_of(worker.app).report_ready(worker)
+            self._ensure_reporter(worker.app).report_ready(worker)
         elif worker.owner is not None:
             # The runtime is dead, so the worker's code cannot run.
             worker.owner.kill()
 
     # From applications' masters
 
-    def _app_of(self, call: IncomingCall) -> LocalApp | None:
+    def _resolve_app(self, call: IncomingCall) -> LocalApp | None:
         """Return the application that a call addresses, or fail the call and return None.
 
         The call fails if the application is unknown or has ended, or if a newer incarnation of its master has already
@@ -143,7 +143,7 @@ class WorkerRuntime:
         return app
 
     def _assign(self, call: IncomingCall) -> None:
-        app = self._app_of(call)
+        app = self._resolve_app(call)
         if app is None:
             return
         call.reply(Ack(self._table.epoch))
@@ -159,14 +159,14 @@ class WorkerRuntime:
             if worker is not None and worker.state == RUNNING:
                 self._deliver(worker, work)
                 if message.batch_ns and worker.queue and worker.batch is None and worker.owner is not None:
-                    worker.batch = worker.owner.timer(message.batch_ns, self._end_batch, worker)
+                    worker.batch = worker.owner.start_timer(message.batch_ns, self._end_batch, worker)
 
     def _deliver(self, worker: WorkerProcess, work: Work) -> None:
         piece = work.piece
         kept = worker.kept.get(piece)
         if kept is not None:
             # The work is done already; the result may have been lost with a master.
-            self._reporter_of(worker.app).report_results((kept,))
+            self._ensure_reporter(worker.app).report_results((kept,))
         elif worker.piece is None:
             self._start(worker, work)
         elif worker.piece != piece and piece not in worker.queue:
@@ -179,7 +179,7 @@ class WorkerRuntime:
         worker.piece = piece = work.piece
         worker.started_ns = self.sim.now
         if self.sim.facts.wants(WorkStarted):
-            self.sim.emit(WorkStarted(*self._names(worker), _format_piece(piece)))
+            self.sim.emit(WorkStarted(*self._identify_worker(worker), _format_piece(piece)))
         if worker.context is None:
             worker.context = RunningWorker(self, worker)
             assert worker.owner is not None, worker
@@ -195,7 +195,7 @@ class WorkerRuntime:
         if worker.piece != piece or worker.owner is None or not worker.owner.alive:
             return
         if self.sim.facts.wants(WorkDone):
-            self.sim.emit(WorkDone(*self._names(worker), _format_piece(piece), ok))
+            self.sim.emit(WorkDone(*self._identify_worker(worker), _format_piece(piece), ok))
         result = Result(worker.number, piece, ok, reason, worker.started_ns, output, self.sim.now)
         worker.kept[piece] = result
         worker.piece = None
@@ -218,20 +218,20 @@ class WorkerRuntime:
 
     def _report(self, worker: WorkerProcess, unstarted: Sequence[tuple[int, Any]]) -> None:
         results, worker.ended = worker.ended, []
-        self._reporter_of(worker.app).report_results(results, unstarted)
+        self._ensure_reporter(worker.app).report_results(results, unstarted)
 
-    def _names(self, worker: WorkerProcess) -> tuple[str, str, int, int]:
+    def _identify_worker(self, worker: WorkerProcess) -> tuple[str, str, int, int]:
         return self.machine.name, worker.app.name, worker.unit.number, worker.number
 
     def _forget(self, call: IncomingCall) -> None:
-        app = self._app_of(call)
+        app = self._resolve_app(call)
         if app is None:
             return
         call.reply(Ack(self._table.epoch))
         self._drop_results(app, call.message.pieces)
 
-    def _recall(self, call: IncomingCall) -> None:
-        app = self._app_of(call)
+    def _serve_recall(self, call: IncomingCall) -> None:
+        app = self._resolve_app(call)
         if app is None:
             return
         call.reply(Ack(self._table.epoch))
@@ -279,7 +279,7 @@ class WorkerRuntime:
             self._reporters.pop(app.name).stop()
         call.reply(WorkerList(app.name, self.machine.name, states, kept))
 
-    def _reporter_of(self, app: LocalApp) -> Reporter:
+    def _ensure_reporter(self, app: LocalApp) -> Reporter:
         reporter = self._reporters.get(app.name)
         if reporter is None or reporter.app is not app:
             reporter = self._reporters[app.name] = Reporter(self.endpoint, app, self._config, self._take)
@@ -355,13 +355,13 @@ class RunningWorker:
         owner = self._worker.owner
         if owner is not None and owner.alive:
             if self._cores is None:
-                self._cores = self._runtime.computing.cores_of(self._worker, owner)
+                self._cores = self._runtime.computing.create_cores(self._worker, owner)
             self._submitted_ns += duration_ns
             self._cores.start(duration_ns, then, args)
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
         """The machine's client of Pangu for a traffic class."""
-        return self._runtime.pangu(traffic_class)
+        return self._runtime.ensure_pangu_client(traffic_class)
 
 
 def _format_piece(piece: Any) -> str:

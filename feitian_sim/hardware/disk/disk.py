@@ -38,7 +38,7 @@ from feitian_sim.hardware.facts import DiskAccessed, DiskDamaged, DiskFailed, Di
 from feitian_sim.hardware.power.draw import PowerDraw
 from feitian_sim.hardware.service_queue import Job, ServiceQueue
 from feitian_sim.kernel import MICROSECOND, SECOND, DiskContents, Owner, SimulatedError, Simulation
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.accounts import DiskAccount
@@ -150,7 +150,7 @@ class Disk:
 
     def _add_links(self) -> dict[int, float]:
         config, network, name = self.config, self.network, self.name
-        read, write = bytes_per_s(config.read_bandwidth), bytes_per_s(config.write_bandwidth)
+        read, write = convert_to_bytes_per_s(config.read_bandwidth), convert_to_bytes_per_s(config.write_bandwidth)
         add = network.links.add
         self.read_link = read_link = add(f"{name}/read", read, READ_LINK)
         self.write_link = write_link = add(f"{name}/write", write, WRITE_LINK)
@@ -305,7 +305,7 @@ class Disk:
         if is_queued:
             return
 
-        def access() -> Access:
+        def create_access() -> Access:
             nonlocal size_bytes
             size_bytes, self._destage_bytes = self._destage_bytes, 0
             return self._write_back(size_bytes)
@@ -313,7 +313,7 @@ class Disk:
         def on_written() -> None:
             self.unsynced_bytes -= size_bytes
 
-        self._queue.request(self.write_links[-1], "background", 0, access, self.network.disk_owner, on_written)
+        self._queue.request(self.write_links[-1], "background", 0, create_access, self.network.disk_owner, on_written)
 
     # Transfers
 
@@ -354,7 +354,7 @@ class Disk:
         transfer_ns = _transfer_ns(size_bytes, config.read_bandwidth if is_read else config.write_bandwidth)
         has_started = is_cached
 
-        def access() -> Access | None:
+        def create_access() -> Access | None:
             nonlocal has_started
             if is_cached:
                 return Access(size_bytes, transfer_ns)
@@ -386,7 +386,7 @@ class Disk:
                 ticket.on_withdraw.append(partial(self._held.pop, (flow, link), None))
         traffic_class = "background" if is_cached else flow.traffic_class
         self._queue.request(
-            self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, on_ended,
+            self.links_with(link)[-1], traffic_class, transfer_ns, create_access, network.disk_owner, on_ended,
             ticket=ticket, may_reorder=is_read and not is_bulk and self._queue.note_read(flow.place, size_bytes),
         )  # fmt: skip
 
@@ -432,7 +432,7 @@ class Disk:
         has no head and serves many parts at once, so the seeks take no time there. ``on_fail(reason)`` is called as for
         transfers.
         """
-        size_bytes = self.config.positioning_bytes(max(0, times))
+        size_bytes = self.config.compute_positioning_bytes(max(0, times))
         if not size_bytes:
             owner.run(on_done)
             return
@@ -499,19 +499,21 @@ class Disk:
         on_ended = (self._on_synced, {journal.name: (journal.appended_count, journal.generation)}, owner, callback, args)
         cache = self._cache_syncs if self.unsynced_bytes + size_bytes <= self.config.cache else None
 
-        def access() -> Access:
+        def create_access() -> Access:
             self.network.count_bytes(WRITE_LINK, size_bytes)
-            return Access(size_bytes, transfer_ns, None, self._late_ns() if cache is None and self._sim.delays else 0)
+            return Access(
+                size_bytes, transfer_ns, None, self._compute_sync_delay_ns() if cache is None and self._sim.delays else 0
+            )
 
         def on_written() -> None:
             self.unsynced_bytes -= size_bytes
 
         if cache is None:
-            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, *on_ended)
+            job = self._queue.request(self.write_links[-1], "online", transfer_ns, create_access, owner, *on_ended)
         else:
             self.unsynced_bytes += size_bytes
             self._queue.request(
-                self.write_links[-1], "background", transfer_ns, access, self.network.disk_owner, on_written
+                self.write_links[-1], "background", transfer_ns, create_access, self.network.disk_owner, on_written
             )
             job = cache.submit(partial(self._cache_sync_ns, {}), owner, *on_ended)
         if job is not None:
@@ -525,7 +527,7 @@ class Disk:
 
     def _sync(self, covered: Covered, commit_ns: int, queued_ns: int) -> Access | None:
         self._cover(covered)
-        extra_ns = self.config.sync_latency + (self._late_ns() if self._sim.delays else 0)
+        extra_ns = self.config.sync_latency + (self._compute_sync_delay_ns() if self._sim.delays else 0)
         if commit_ns and queued_ns > self._committed_ns:
             self._committed_ns = self._sim.now
             return self._write_back(0, extra_ns)._replace(commit_ns=commit_ns)
@@ -533,9 +535,9 @@ class Disk:
 
     def _cache_sync_ns(self, covered: Covered) -> int:
         self._cover(covered)
-        return CACHE_SYNC_NS + self._late_ns()
+        return CACHE_SYNC_NS + self._compute_sync_delay_ns()
 
-    def _late_ns(self) -> int:
+    def _compute_sync_delay_ns(self) -> int:
         """The injected delay of a sync that starts now, before the disk's slowdown, which must not multiply it."""
         return int(self._sim.get_injected_delay_ns("sync", self.machine.name, self._sim.now) / self.slow_factor)
 
@@ -684,12 +686,12 @@ class Disk:
     def _wipe(self) -> None:
         if self.failed:
             return
-        self._empty()
+        self._erase_contents()
         self._report_damage("wiped", "everything")
         if self.contents is not None:
             self.contents.discard_all()
 
-    def _empty(self) -> None:
+    def _erase_contents(self) -> None:
         self.incarnation += 1
         self.machine.use(-self.used_bytes)
         self.used_bytes = 0
@@ -702,7 +704,7 @@ class Disk:
         if self.failed:
             return
         self.failed = True
-        self._empty()
+        self._erase_contents()
         self._drop_requests()
         self._set_links()
         self.settle_power()

@@ -62,7 +62,7 @@ class Journal:
         """Records appended so far and not lost."""
         return len(self._records)
 
-    def records(self) -> list[object]:
+    def list_records(self) -> list[object]:
         """The records that can be read, in the order in which they were appended: up to the first damaged one."""
         return self._records[: self._readable_count] if self._outcomes else list(self._records)
 

@@ -18,7 +18,7 @@ from feitian_sim.kernel.portable_math import log, power
 from feitian_sim.kernel.settings.marks import Acts, Basis
 from feitian_sim.kernel.settings.merge import PRESET
 from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 _HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
 _HDD_REORDERING, _SSD_REORDERING = 0.72, 0.38
@@ -210,7 +210,7 @@ class DiskConfig(StrictModel):
         """See :mod:`feitian_sim.kernel.settings.marks`."""
         return {"queue_gain": self.max_queue_gain}
 
-    def positioning_ns(self, depth: int) -> int:
+    def compute_positioning_ns(self, depth: int) -> int:
         """Return the mean seek time per request when ``depth`` requests are queued or in service.
 
         On a hard disk the speedup follows a power law between the measurements at depths 1 and 32.
@@ -223,9 +223,9 @@ class DiskConfig(StrictModel):
             return int(self.seek / _interpolate_gain(((MAX_DEPTH, self.max_queue_gain),), min(depth, MAX_DEPTH)))
         return int(self.seek / min(depth, self.max_queue_gain))
 
-    def positioning_bytes(self, times: int) -> int:
+    def compute_positioning_bytes(self, times: int) -> int:
         """The bytes that the head could transfer during ``times`` seeks; 0 for a solid-state disk."""
-        return int(bytes_per_s(self.head_bandwidth) * (times * self.seek / SECOND)) if self.half_duplex else 0
+        return int(convert_to_bytes_per_s(self.head_bandwidth) * (times * self.seek / SECOND)) if self.half_duplex else 0
 
 
 #: Seagate Constellation ES.2 (140 MB/s sustained) and ES.3 (175 MB/s), 2 TB, 7200 rpm: mean seek 8.5 ms, half a

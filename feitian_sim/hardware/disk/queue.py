@@ -3,8 +3,8 @@
 - **Positioning.** A request pays a random time with the mean ``seek`` (:mod:`.timing`), unless it is a read that
   continues the previous request. Writes never continue: each is followed by a sync, which writes the file system's
   commit record elsewhere.
-- **Queue depth.** Positioning gets shorter as the queue gets deeper (:meth:`DiskConfig.positioning_ns`). Small random
-  reads then overtake each other, which lengthens the tail. The other requests of a class keep their order.
+- **Queue depth.** Positioning gets shorter as the queue gets deeper (:meth:`DiskConfig.compute_positioning_ns`). Small
+  random reads then overtake each other, which lengthens the tail. The other requests of a class keep their order.
 - **Small requests**, up to ``sharing.disk_quantum``, occupy the disk for positioning and transfer. Their data streams
   over the network meanwhile, so latency is positioning + size / min(disk, network bandwidth).
 - **Bulk transfers** occupy the queue for positioning and their first piece, and are fluid flows over the disk's links.
@@ -155,7 +155,7 @@ class DiskQueue(ServiceQueue):
 
     def draw_positioning_ns(self, depth: int) -> int:
         """Draw the positioning time of a request at a queue depth, on a healthy disk."""
-        return int(self._config.positioning_ns(depth) * self._seek_factors[int(self._draw_seek() * QUANTILES)])
+        return int(self._config.compute_positioning_ns(depth) * self._seek_factors[int(self._draw_seek() * QUANTILES)])
 
     def note_read(self, place: Place | None, size_bytes: int) -> bool:
         """Record a small read that is about to be queued. Return whether it may be reordered: it is not sequential."""
@@ -194,7 +194,7 @@ class DiskQueue(ServiceQueue):
             config = self._config
             share = config.max_reordering * compute_reordered_share(depth, config.max_depth, config.half_duplex)
             rank += (start_rank - self._virtual_ns) * share * tabulate_shifts()[int(self._draw_order() * QUANTILES)]
-        service: Callable[[], int] = partial(self._service_ns, link, weight, rank, depth, bulk_ns, access)
+        service: Callable[[], int] = partial(self._start_service_ns, link, weight, rank, depth, bulk_ns, access)
         if ticket is not None:
             service = _TicketedService(service, ticket, link, bulk_ns)
         job = self.submit(service, owner, callback, *args)
@@ -229,10 +229,10 @@ class DiskQueue(ServiceQueue):
         more_ns = self._work_end_ns - self._work_start_ns - before_ns
         more_slowdown = self._mean_slowdown * more_ns / before_ns
         self._mean_slowdown += more_slowdown
-        self._meter(self._access, self._seek_ns, more_slowdown)
+        self._update_meters(self._access, self._seek_ns, more_slowdown)
         return more_ns
 
-    def _meter(self, access: Access, seek_ns: int, slowdown: float) -> None:
+    def _update_meters(self, access: Access, seek_ns: int, slowdown: float) -> None:
         """Add ``slowdown`` times the parts of a request to the meters. ``seek_ns``: 0 if it needed no positioning."""
         if access.extra_ns:
             self.sync_ns += int(access.extra_ns * slowdown)
@@ -256,7 +256,7 @@ class DiskQueue(ServiceQueue):
 
     def _start(self, job: Job) -> None:
         service = job.service
-        if isinstance(service, _TicketedService) and (wait_ns := self._bulk_wait_ns(service)):
+        if isinstance(service, _TicketedService) and (wait_ns := self._compute_bulk_wait_ns(service)):
             # The disk takes no request until the piece ends. Nothing is charged yet, so withdrawal needs no refund.
             self._parked, self.servers = job, 0
             if job.since_ns < 0:
@@ -268,7 +268,7 @@ class DiskQueue(ServiceQueue):
         else:
             ServiceQueue._start(self, job)
 
-    def _bulk_wait_ns(self, service: _TicketedService) -> int:
+    def _compute_bulk_wait_ns(self, service: _TicketedService) -> int:
         shared = self._network.shared.get(service.link)
         if shared is None or not shared.flows:
             return 0
@@ -305,7 +305,7 @@ class DiskQueue(ServiceQueue):
             self._head = None
         super()._free(owner)
 
-    def _service_ns(
+    def _start_service_ns(
         self, link: int, weight: float, rank: float, depth: int, bulk_ns: int | None, work: Callable[[], Access | None]
     ) -> int:
         """Return how long the request that starts now occupies the queue.
@@ -329,7 +329,7 @@ class DiskQueue(ServiceQueue):
             flows = len(shared.flows) if is_bulk and shared is not None else 0
             seek_ns = self.draw_positioning_ns(max(depth, len(self._waiting) + 1 + flows))
             lead_ns += seek_ns
-        self._meter(access, seek_ns, slowdown)
+        self._update_meters(access, seek_ns, slowdown)
         self._head = None if place is None else (place[0], place[1] + size_bytes)
         resume_ns = config.seek if config.half_duplex and not is_bulk else 0
         if slowdown != 1.0:

@@ -16,7 +16,7 @@ import numpy as np
 
 from feitian_sim.kernel import MILLISECOND
 from feitian_sim.kernel.jit.compiled import inlined
-from feitian_sim.kernel.portable_math import FloatArray, logs, plain_sum
+from feitian_sim.kernel.portable_math import FloatArray, logs, sum_sequentially
 
 #: Pairs of a percentile and a value, both ascending.
 Percentiles = tuple[tuple[float, float], ...]
@@ -54,7 +54,7 @@ def tabulate_factors(percentiles: Percentiles) -> Sequence[float]:
     # Not np.interp, whose last bit depends on the processor.
     below = np.searchsorted(ranks, wanted) - 1
     factors = values[below] + np.diff(values)[below] * ((wanted - ranks[below]) / np.diff(ranks)[below])
-    return tuple((factors * (QUANTILES / plain_sum(factors.tolist()))).tolist())
+    return tuple((factors * (QUANTILES / sum_sequentially(factors.tolist()))).tolist())
 
 
 @cache

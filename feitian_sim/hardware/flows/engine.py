@@ -32,7 +32,7 @@ from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.hardware.sharing import SharedLink, SharedNetworkLink, SharingConfig, StallBudget, TrafficClass
 from feitian_sim.hardware.turns import FULL, rescale_time
 from feitian_sim.kernel import LATE, Owner, Simulation, Timer
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 #: What bulk transfers have done on links: the bytes carried, and the energy that these took, in femtojoules.
 Carried = tuple[int, int]
@@ -89,7 +89,7 @@ class Flow:
         self.machines = machines
         self.size_bytes = size_bytes
         self.owner = owner
-        self._on_done = engine.sim.continuation(on_done)
+        self._on_done = engine.sim.wrap_continuation(on_done)
         self._on_fail = on_fail
         self.start_ns = engine.sim.now
         self.slot = -1
@@ -118,7 +118,7 @@ class Flow:
         #: An observer, called when the flow has ended for any reason. It must not schedule anything.
         self.on_end: Callable[[], object] | None = None
 
-    def cause_label(self) -> tuple[str, ...]:
+    def build_cause_label(self) -> tuple[str, ...]:
         """Return the label that identifies this transfer in a causal chain."""
         return ("transfer", *(machine.name for machine in self.machines))
 
@@ -130,7 +130,7 @@ class Flow:
     @property
     def rate_bytes_per_s(self) -> float:
         """The flow's current rate in bytes per second; 0 if it is not active."""
-        return self._engine.rate_of(self.slot) if self.active else 0.0
+        return self._engine.get_rate(self.slot) if self.active else 0.0
 
     @property
     def cap_bytes_per_s(self) -> float:
@@ -203,7 +203,7 @@ class FlowEngine:
         self._links = links
         self._sharing = sharing
         #: Weight of a transfer by its class.
-        self.weights = {name: sharing.weight(name) if sharing else 1.0 for name in get_args(TrafficClass)}
+        self.weights = {name: sharing.compute_weight(name) if sharing else 1.0 for name in get_args(TrafficClass)}
         #: Links on which small requests may meet bulk transfers, each from its first flow on.
         self.shared: dict[int, SharedLink] = {}
         #: Those of them that are not disks.
@@ -293,7 +293,7 @@ class FlowEngine:
             self._slots.limit(flow.slot, 0.0)
         if owner is not None:
             owner.on_death(flow.on_owner_died)
-        way_ns = links.way_ns(path)
+        way_ns = links.compute_propagation_ns(path)
         if links.delay_ns:
             way_ns += links.sum_fault_delays_ns(path)
         if holds:
@@ -302,7 +302,7 @@ class FlowEngine:
         elif way_ns:
             self._await(flow, sim.now + way_ns)
         else:
-            self._line_up(flow)
+            self._enqueue_flow(flow)
             self._on_flows_changed()
         return flow
 
@@ -433,7 +433,7 @@ class FlowEngine:
             # The solver must see which rate is freed before another flow may have its slot.
             self._ended.append(slot)
         if flow.stall is not None:
-            self._fault_free(flow, slot)
+            self._clear_stall(flow, slot)
         self._on_flows_changed()
 
     def _on_flows_changed(self) -> None:
@@ -441,7 +441,7 @@ class FlowEngine:
         if not self._delay_ns:
             self.solve_soon()
         elif self._later is None and not self.sim.is_suppressed:
-            self._later = self.sim.timer(self._delay_ns, self._solve)
+            self._later = self.sim.start_timer(self._delay_ns, self._solve)
 
     def sum_carried(self) -> dict[str, Carried]:
         """Bytes carried so far by each class of link, and their energy; reading changes nothing."""
@@ -451,7 +451,7 @@ class FlowEngine:
         self._add_by_class(carried, self._count_in_flight(defaultdict(float)))
         return {name: (sent, used) for name, (sent, used) in carried.items()}
 
-    def busy_now_s(self) -> defaultdict[int, float]:
+    def measure_busy_s(self) -> defaultdict[int, float]:
         """A copy of :attr:`busy_s` that includes the flows in flight."""
         busy_s = self.busy_s.copy()
         self._count_in_flight(busy_s)
@@ -468,7 +468,7 @@ class FlowEngine:
         capacities = self._links.capacities
         for link in flow.path:
             by_link[link] += sent
-            if capacity := capacities[link] * flow.size_factor or self._links.nominal_bytes_per_s(link):
+            if capacity := capacities[link] * flow.size_factor or self._links.get_nominal_bytes_per_s(link):
                 busy_s[link] += sent / capacity
 
     def _add_by_class(self, carried: _Sums, by_link: dict[int, int]) -> None:
@@ -486,24 +486,24 @@ class FlowEngine:
         """The present rates of all flows on each link, added up in the order of the flows."""
         rates: dict[int, float] = {}
         for slot, flow in self._flows.items():
-            rate = self.rate_of(slot)
+            rate = self.get_rate(slot)
             for link in flow.path:
                 rates[link] = rates.get(link, 0.0) + rate
         return rates
 
-    def rate_of(self, slot: int) -> float:
+    def get_rate(self, slot: int) -> float:
         """Present rate of the flow in a slot, bytes per second."""
-        return self._slots.rate(slot)
+        return self._slots.get_rate(slot)
 
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
         """Return the total rate of the flows in ``slots`` and the capacity of ``link``, in bytes per second."""
-        return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacities[link]
+        return sum_sequentially(map(self._slots.rates.__getitem__, slots)), self._links.capacities[link]
 
     def sum_seek_rates(self, link: int) -> float:
         """Return the total rate of the flows that stand for seeks on ``link``, in bytes per second."""
-        return plain_sum([self.rate_of(flow.slot) for flow in self._seeking.get(link, ())])
+        return sum_sequentially([self.get_rate(flow.slot) for flow in self._seeking.get(link, ())])
 
-    def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
+    def estimate_last_finish_ns(self, link: int, slots: Collection[int]) -> int:
         """Estimate when the last flow on a link ends, assuming that remaining flows reuse the freed bandwidth.
 
         Rates are recomputed first if flows have started or ended at the current simulated time.
@@ -515,7 +515,7 @@ class FlowEngine:
         rate, capacity = self.load_of(link, slots)
         if len(slots) == 1 or last_ns == NEVER or rate < FULL * capacity:
             return last_ns
-        return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
+        return now_ns + int(sum_sequentially(self.get_rate(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
 
     def stall_budget(self, slot: int) -> StallBudget:
         """Return the bound on the stalls of the moving flow in ``slot``."""
@@ -532,7 +532,7 @@ class FlowEngine:
     def sum_progress(self, slots: Iterable[int]) -> float:
         """Return the bytes that the flows in ``slots`` have carried, less all that :meth:`set_back` has taken."""
         flows, remaining, now_ns = self._flows, self._slots.compute_remaining_bytes, self.sim.now
-        return plain_sum([flows[slot].size_bytes - remaining(slot, now_ns) for slot in slots])
+        return sum_sequentially([flows[slot].size_bytes - remaining(slot, now_ns) for slot in slots])
 
     def compute_carried_bytes(self, flow: Flow) -> int:
         """Bytes that an active flow has carried until now; reading changes nothing."""
@@ -550,13 +550,13 @@ class FlowEngine:
     def _let_in(self) -> None:
         for flow in self._coming.pop(self.sim.now):
             if flow.slot >= 0:
-                self._line_up(flow)
+                self._enqueue_flow(flow)
         if self._started and self._delay_ns:
             self._on_flows_changed()
         elif self._started and not self._solving:
             self._solve()
 
-    def _line_up(self, flow: Flow) -> None:
+    def _enqueue_flow(self, flow: Flow) -> None:
         """Hand a flow to the next solve, and register it on the links that it shares with small requests."""
         slot = flow.slot
         self._moving[slot] = self._turns
@@ -614,7 +614,7 @@ class FlowEngine:
                 self._scale_seeks(flow)
         slots = self._slots
         still, _ = rates.update(
-            slots.net(self._links.capacity, self._links.max_capacity),
+            slots.prepare_net(self._links.capacity, self._links.max_capacity),
             self._moving,
             self._started,
             self._ended,
@@ -631,9 +631,9 @@ class FlowEngine:
         self._started.clear()
         if still or self._stalled:
             self._watch_stalls()
-        earliest_ns = slots.next_finish_ns(self._moving)
+        earliest_ns = slots.find_next_finish_ns(self._moving)
         if earliest_ns != NEVER:
-            self._timer = self.sim.timer(earliest_ns - self.sim.now, self._end_due)
+            self._timer = self.sim.start_timer(earliest_ns - self.sim.now, self._end_due)
 
     def _charge_requests(self) -> None:
         """Make the flows that have just started share their disks with the small requests in service.
@@ -651,7 +651,7 @@ class FlowEngine:
 
     def _end_due(self) -> None:
         self._timer = None
-        due = self._due_with_delay() if self._delay_ns else self._slots.list_due(self._moving, self.sim.now)
+        due = self._list_due_with_delay() if self._delay_ns else self._slots.list_due(self._moving, self.sim.now)
         for flow in [self._flows[slot] for slot in due]:
             if flow.slot >= 0:
                 self._slots.finish_exactly(flow.slot)
@@ -663,11 +663,11 @@ class FlowEngine:
             self.solve_soon()
         elif self._timer is None:
             # Others may end before the next solve.
-            next_ns = self._next_finish_ns()
+            next_ns = self._find_next_finish_ns()
             if next_ns != NEVER:
-                self._timer = self.sim.timer(next_ns - self.sim.now, self._end_due)
+                self._timer = self.sim.start_timer(next_ns - self.sim.now, self._end_due)
 
-    def _due_with_delay(self) -> list[int]:
+    def _list_due_with_delay(self) -> list[int]:
         """Return the slots of the flows that have finished by now, in start order.
 
         With ``rate_delay``, many flows end between two rate computations; only the first of them triggers a scan of all
@@ -680,23 +680,23 @@ class FlowEngine:
         finish_ns = slots.finish_ns
         return [slot for slot in self._soon if finish_ns[slot] <= now_ns and slot in self._flows]
 
-    def _next_finish_ns(self) -> int:
+    def _find_next_finish_ns(self) -> int:
         """Return the earliest finish time of any flow; it cannot move earlier until rates are recomputed."""
         self._soon = [slot for slot in self._soon if slot in self._flows]
         next_ns: int = min(map(self._slots.finish_ns.__getitem__, self._soon), default=NEVER)
-        return next_ns if next_ns <= self._soon_ns else self._slots.next_finish_ns(self._moving)
+        return next_ns if next_ns <= self._soon_ns else self._slots.find_next_finish_ns(self._moving)
 
     def _watch_stalls(self) -> None:
         for slot, flow in list(self._stalled.items()):
-            if self._slots.rate(slot) > 0.0:
-                self._fault_free(flow, slot)
+            if self._slots.get_rate(slot) > 0.0:
+                self._clear_stall(flow, slot)
         for slot in self._slots.list_stalled(self._moving):
             flow = self._flows[slot]
             if flow.stall is None:
-                flow.stall = self.sim.timer(self._stall_ns, self._give_up, flow)
+                flow.stall = self.sim.start_timer(self._stall_ns, self._give_up, flow)
                 self._stalled[slot] = flow
 
-    def _fault_free(self, flow: Flow, slot: int) -> None:
+    def _clear_stall(self, flow: Flow, slot: int) -> None:
         if flow.stall is not None:
             flow.stall.cancel()
             flow.stall = None

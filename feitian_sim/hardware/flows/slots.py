@@ -62,15 +62,15 @@ class Slots:
         self._net: Net | None = None
         self._grow()
 
-    def net(self, capacity: Floats, max_capacity: Floats | None = None) -> Net:
+    def prepare_net(self, capacity: Floats, max_capacity: Floats | None = None) -> Net:
         """Return the arrays as a :class:`Net` for the solver, with the given link capacities.
 
         If ``must_relist`` is set, the per-link flow lists are cleared.
         """
         if self._net is None or self._net.capacity is not capacity:
-            more = len(capacity) - self._links.shape[1]
-            self._links = _add_columns(self._links, more, NONE)
-            self._maximum = np.concatenate([self._maximum, np.zeros(more)])
+            added_links = len(capacity) - self._links.shape[1]
+            self._links = _add_columns(self._links, added_links, NONE)
+            self._maximum = np.concatenate([self._maximum, np.zeros(added_links)])
             # Three times all paths suffice to move any list after a compaction; the rest makes compactions rare.
             self._lists = np.pad(self._lists, (0, 4 * (len(self._paths) + len(capacity)) - len(self._lists)))
             crossings = 2 * len(self._paths) + len(self.own_cap)
@@ -81,7 +81,7 @@ class Slots:
                 heap_share=np.zeros(crossings),
                 heap_entry=np.zeros(crossings, dtype=np.int64),
             )
-            self.must_relist |= more > 0
+            self.must_relist |= added_links > 0
         if self.must_relist:
             self._links[HEAD] = self._links[TAIL] = self._links[ROOM] = self._links[IS_FREE] = self._lists[0] = 0
             self._maximum.fill(0.0)
@@ -120,7 +120,7 @@ class Slots:
         """Free the slot of an ended flow, once the solver no longer refers to it."""
         self._free.append(slot)
 
-    def rate(self, slot: int) -> float:
+    def get_rate(self, slot: int) -> float:
         """Return the current rate of the flow in ``slot``, in bytes per second."""
         return float(self.rates[slot])
 
@@ -144,7 +144,7 @@ class Slots:
         slots: list[int] = (self._finish_row <= now_ns).nonzero()[0].tolist()
         return sorted(slots, key=moving.__getitem__) if len(slots) > 1 else slots
 
-    def next_finish_ns(self, moving: Collection[int]) -> int:
+    def find_next_finish_ns(self, moving: Collection[int]) -> int:
         """The earliest finish time of all flows that have a rate."""
         if len(moving) <= _FEW:
             return int(min(map(self.finish_ns.__getitem__, moving), default=NEVER))

@@ -133,7 +133,7 @@ class Streams:
         self._is_up = np.ones(count, dtype=np.bool_)
         disks = [disk for machine in datacenter.machines for disk in machine.disks]
         heads = [disk.read_links[-1] for disk in disks]
-        self._positioning_bytes[heads] = [disk.config.positioning_bytes(1) for disk in disks]
+        self._positioning_bytes[heads] = [disk.config.compute_positioning_bytes(1) for disk in disks]
         self._seeks_ns[list(network.links.stream_seek_ns)] = list(network.links.stream_seek_ns.values())
         self._streams: dict[int, Stream] = {}
         self._free_rows: list[int] = []

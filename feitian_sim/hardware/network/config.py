@@ -151,7 +151,7 @@ class FatTreeNetwork(_Network):
 
     @field_validator("k")
     @classmethod
-    def _even(cls, value: int | None) -> int | None:
+    def _check_k_is_even(cls, value: int | None) -> int | None:
         if value is not None and value % 2:
             raise ValueError(f"k must be even in a fat tree; found {value}")
         return value

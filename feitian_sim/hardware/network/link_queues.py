@@ -38,7 +38,7 @@ class QueuedMessage(Protocol):
     def pair(self) -> object:
         """Identifies its source and target."""
 
-    def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
+    def get_carried_event(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the target's name and the delivery callback with its arguments, for event traces."""
 
 
@@ -55,9 +55,9 @@ class _Crossing:
     #: The last link on which it has waited for a piece of a flow.
     behind: SharedNetworkLink | None
 
-    def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
+    def get_carried_event(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """See :class:`QueuedMessage`."""
-        return self.message.event_carried()
+        return self.message.get_carried_event()
 
 
 class _Backlog:
@@ -121,7 +121,7 @@ class LinkQueues:
                     self._charge(link, message.size_bytes)
                     continue
             if crossing is None:
-                deliver = self._sim.continuation(deliver)
+                deliver = self._sim.wrap_continuation(deliver)
             crossing = _Crossing(message, deliver, links[links.index(link) + 1 :], span_ns, behind)
             if backlog is None:
                 self.backlogs[link] = _Backlog()
@@ -147,14 +147,14 @@ class LinkQueues:
         if link in self._shared:
             self._shared[link].restart(now_ns)
 
-    def transmission_ns(self, link: int, size_bytes: int) -> int:
+    def compute_transmission_ns(self, link: int, size_bytes: int) -> int:
         """Return the time of ``size_bytes`` at the link's present capacity; 0 if it is down, and so drops them."""
         capacity = self._capacities[link]
         return int(size_bytes / capacity * SECOND) if capacity else 0
 
     def _reserve(self, link: int, size_bytes: int, first_ns: int, meets_piece: bool) -> int:
         """Give a message the link's idle time from ``first_ns`` on, and return when it has had enough."""
-        work_ns = service_ns = self.transmission_ns(link, size_bytes)
+        work_ns = service_ns = self.compute_transmission_ns(link, size_bytes)
         periods = self._periods.get(link)
         if periods is None:
             periods = self._periods[link] = deque(maxlen=_MAX_PERIODS)
@@ -167,7 +167,7 @@ class LinkQueues:
             from_ns = min(from_ns, start_ns)
         end_ns = from_ns + work_ns
         if meets_piece and self._shared[link].flows:
-            end_ns += self._shared[link].piece_wait_ns(first_ns, end_ns - service_ns)
+            end_ns += self._shared[link].compute_piece_wait_ns(first_ns, end_ns - service_ns)
         periods.append((from_ns, end_ns))
         return end_ns
 
@@ -185,7 +185,7 @@ class LinkQueues:
     def _serve(self, link: int, crossing: _Crossing, end_ns: int) -> None:
         backlog = self.backlogs[link]
         backlog.current, backlog.end_ns = crossing, end_ns
-        backlog.timer = self._sim.timer(end_ns - self._sim.now, self._finish, crossing, link)
+        backlog.timer = self._sim.start_timer(end_ns - self._sim.now, self._finish, crossing, link)
 
     def _finish(self, crossing: _Crossing, link: int) -> None:
         """Start the link's next message, and pass on the one that it has served."""
@@ -197,5 +197,5 @@ class LinkQueues:
             self._serve(link, following, max(end_ns, self._sim.now))
         else:
             del self.backlogs[link]
-        span_ns = max(crossing.span_ns, self.transmission_ns(link, crossing.message.size_bytes))
+        span_ns = max(crossing.span_ns, self.compute_transmission_ns(link, crossing.message.size_bytes))
         self.cross(crossing.message, crossing.links, span_ns, crossing.deliver, crossing)

@@ -133,7 +133,7 @@ class Links:
         """Whether a fault has reduced the link's capacity."""
         return self._factor[link] != 1.0
 
-    def factor(self, link: int) -> float:
+    def get_capacity_factor(self, link: int) -> float:
         """Return the fraction of the link's nominal capacity that remains under the current faults."""
         return float(self._factor[link])
 
@@ -153,7 +153,7 @@ class Links:
         """Return those of these links that are in :attr:`contended`."""
         return tuple(link for link in path if link in self.contended)
 
-    def way_ns(self, path: tuple[int, ...]) -> int:
+    def compute_propagation_ns(self, path: tuple[int, ...]) -> int:
         """Propagation latency over these links, one after the other, without faults."""
         way_ns = sum(map(self._latency_ns.__getitem__, path))
         return way_ns + sum(self.between_ns.get(hop, 0) for hop in pairwise(path)) if self.between_ns else way_ns
@@ -162,7 +162,7 @@ class Links:
         """The delay that faults add to these links."""
         return sum([self.delay_ns.get(link, 0) for link in path]) if self.delay_ns else 0
 
-    def nominal_bytes_per_s(self, link: int) -> float:
+    def get_nominal_bytes_per_s(self, link: int) -> float:
         """The link's capacity without faults."""
         return float(self._nominal[link])
 

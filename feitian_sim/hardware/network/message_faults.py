@@ -29,6 +29,6 @@ class MessageFault(NamedTuple):
 class MessageInjector(Protocol):
     """Fault injector for single messages."""
 
-    def outcome(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
+    def choose_fault(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
         """Return the faults to apply to the next message from ``source`` to ``target``; usually None."""
         ...

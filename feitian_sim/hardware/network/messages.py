@@ -47,7 +47,7 @@ _UNHARMED = MessageFault()
 PACKET_BYTES = 9000
 
 
-def _overlap_ns(size_bytes: int, out_nic_ns: int, in_nic_ns: int) -> int:
+def _compute_overlap_ns(size_bytes: int, out_nic_ns: int, in_nic_ns: int) -> int:
     """Return how long both NICs work on a message at once: the faster NIC's time for all but one packet."""
     return min(out_nic_ns, in_nic_ns) * max(0, size_bytes - PACKET_BYTES) // max(1, size_bytes)
 
@@ -68,7 +68,7 @@ class _Message:
     on_loss: Callable[..., object] | None
     through_ns: int = _UNSERVED
 
-    def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
+    def get_carried_event(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the target machine's name and the delivery callback with its arguments, for event traces."""
         return self.pair.target.name, self.deliver, self.args
 
@@ -179,7 +179,7 @@ class Messenger:
         self._jitter_ns = network.latency.jitter
         self._shared = network.shared_network
         self._queues = LinkQueues(network.sim, network.links, network.shared_network)
-        self._link_ns = self._queues.transmission_ns
+        self._link_ns = self._queues.compute_transmission_ns
         self._routes: dict[tuple[int, ...], _Route] = {}
         # Delivered bytes that are not yet in the network's counters.
         self._uncounted: defaultdict[_Route, int] = defaultdict(int)
@@ -244,7 +244,7 @@ class Messenger:
             message = _Message(pair, 0, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
             return
-        outcome = None if self.injector is None else self.injector.outcome(source, target, self._path(pair))
+        outcome = None if self.injector is None else self.injector.choose_fault(source, target, self._choose_path(pair))
         if outcome is not None or not (pair.is_healthy if pair.checked == self._network.changes else self._check(pair)):
             parcel = size_bytes, lead_ns, take_ns, tail_ns
             self._carry_with_faults(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
@@ -263,7 +263,7 @@ class Messenger:
             return
         in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
         if size_bytes > PACKET_BYTES:
-            there_ns -= _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
+            there_ns -= _compute_overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
         due_ns = there_ns + in_nic_ns + take_ns + tail_ns
         message = _Message(pair, size_bytes, in_nic_ns, take_ns, tail_ns, due_ns, deliver, args, on_loss)
         self._next_number += 1
@@ -285,7 +285,7 @@ class Messenger:
     ) -> None:
         """As :meth:`carry`, for a message that a fault may affect."""
         source, target = pair.source, pair.target
-        path = self._path(pair)
+        path = self._choose_path(pair)
         lost = not self._network.reachable(source, target) or self._is_lost(source, target, path) or outcome.lost
         outlet = self._outlet_at[path[0]] = pair.outlet
         leaves_ns, out_nic_ns = self._sim.now + lead_ns, self._link_ns(path[0], size_bytes)
@@ -340,7 +340,7 @@ class Messenger:
         """Set the number of threads that receive a machine's messages."""
         self._inlets[station.index].threads = threads
 
-    def busy_ns(self, station: Station) -> tuple[int, int, int]:
+    def get_busy_ns(self, station: Station) -> tuple[int, int, int]:
         """Return how long messages have occupied a machine's outbound NIC, inbound NIC and mean receiving thread."""
         outlet, inlet = self._outlets.get(station.index) or _Outlet(), self._inlets.get(station.index) or _Inlet()
         return outlet.busy_ns, inlet.busy_ns, inlet.thread_busy_ns // inlet.threads
@@ -411,7 +411,7 @@ class Messenger:
         for there_ns, old in waiting:
             if old.deliver is not _skip_delivery:
                 new = old.retime(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
-                self._post(max(there_ns, now_ns), self._path(old.pair), new)
+                self._post(max(there_ns, now_ns), self._choose_path(old.pair), new)
         outlet = self._outlets[station.index]
         outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
 
@@ -428,7 +428,7 @@ class Messenger:
         if on_loss is not None:
             on_loss(*args)
 
-    def _path(self, pair: _Pair) -> tuple[int, ...]:
+    def _choose_path(self, pair: _Pair) -> tuple[int, ...]:
         """The path of a message that leaves now."""
         if self._network.has_one_way:
             return pair.path
@@ -439,7 +439,7 @@ class Messenger:
         network = self._network
         pair.checked = network.changes
         if network.changes and not network.has_one_way:
-            pair.route = self._get_route(self._path(pair))
+            pair.route = self._get_route(self._choose_path(pair))
         pair.is_healthy = network.is_fault_free or (
             network.has_one_way
             and network.links.is_path_healthy(pair.path)
@@ -447,7 +447,7 @@ class Messenger:
         )
         return pair.is_healthy
 
-    def latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
+    def compute_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
         """Latency of a message on an idle path, without jitter."""
         if source is target:
             return self._latency.local
@@ -455,10 +455,12 @@ class Messenger:
         if pair.is_healthy if pair.checked == self._network.changes else self._check(pair):
             out_nic_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
             in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
-            latency_ns = pair.way_ns + out_nic_ns + in_nic_ns - _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
+            latency_ns = pair.way_ns + out_nic_ns + in_nic_ns - _compute_overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
         else:
             out_nic_ns, in_nic_ns = self._link_ns(pair.out_link, size_bytes), self._link_ns(pair.in_link, size_bytes)
-            latency_ns = pair.way_ns + self._network.links.sum_fault_delays_ns(self._path(pair)) + out_nic_ns + in_nic_ns
+            latency_ns = (
+                pair.way_ns + self._network.links.sum_fault_delays_ns(self._choose_path(pair)) + out_nic_ns + in_nic_ns
+            )
         if pair.route.contended:
             slowest_ns = max(self._link_ns(link, size_bytes) for link in pair.route.contended)
             latency_ns += max(0, slowest_ns - max(out_nic_ns, in_nic_ns))
@@ -523,17 +525,17 @@ class Messenger:
 
     def _add_pair(self, source: Station, target: Station) -> _Pair:
         links, path = self._network.links, self._network.topology.route(source.index, target.index)
-        way_ns = links.way_ns(path)
+        way_ns = links.compute_propagation_ns(path)
         pair = self._pairs[source][target] = _Pair(
             source,
             target,
             path,
             self._ways.setdefault(way_ns, way_ns),
-            self._sim.private_stream("network", f"{source.name}>{target.name}", "jitter", _FIRST_JITTERS),
+            self._sim.create_private_stream("network", f"{source.name}>{target.name}", "jitter", _FIRST_JITTERS),
             self._outlets[source.index],
             self._inlets[target.index],
-            links.nominal_bytes_per_s(path[0]) if path else 0.0,
-            links.nominal_bytes_per_s(path[-1]) if path else 0.0,
+            links.get_nominal_bytes_per_s(path[0]) if path else 0.0,
+            links.get_nominal_bytes_per_s(path[-1]) if path else 0.0,
             path[0] if path else -1,
             path[-1] if path else -1,
             self._get_route(path),

@@ -24,7 +24,7 @@ from feitian_sim.hardware.network.messages import Messenger
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE, Station, Topology
 from feitian_sim.hardware.sharing import DISK_PIECE_BYTES, SharedLink, SharedNetworkLink, TrafficClass
 from feitian_sim.kernel import LATE, Owner, SimulatedError, Simulation
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.disk.disk import Disk
@@ -160,7 +160,7 @@ class Network:
         assert weight > 0.0, weight
         assert cap_bps is None or cap_bps > 0, cap_bps
         stops = (source, *via, target)
-        cap = limit = bytes_per_s(cap_bps) if cap_bps is not None else math.inf
+        cap = limit = convert_to_bytes_per_s(cap_bps) if cap_bps is not None else math.inf
         number = self._flows.count
         path = self._find_route(stops, number) if via else self.topology.route(source.index, target.index, number)
         served, streams = [], 0.0
@@ -209,7 +209,7 @@ class Network:
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
-        cap = bytes_per_s(cap_bps) if cap_bps is not None else float("inf")
+        cap = convert_to_bytes_per_s(cap_bps) if cap_bps is not None else float("inf")
         return self._flows.start(tuple(links), (), size_bytes, cap, weight, owner, on_done, on_fail, blocked=False)
 
     def add_link(self, name: str, capacity_bytes_per_s: float, link_class: str) -> int:
@@ -256,7 +256,9 @@ class Network:
         """Add the bytes of messages to the traffic counters and the busy time of links between switches."""
         for link in links:
             self._flows.count_bytes(self.links.classes[link], size_bytes)
-            self._flows.busy_s[link] += size_bytes / (self.links.capacities[link] or self.links.nominal_bytes_per_s(link))
+            self._flows.busy_s[link] += size_bytes / (
+                self.links.capacities[link] or self.links.get_nominal_bytes_per_s(link)
+            )
 
     def _trace(self, flow: Flow) -> None:
         links = self.links
@@ -265,10 +267,10 @@ class Network:
                 self.disks[link].trace(link, flow.size_bytes, flow.place, flow.start_ns, is_bulk=True)
             elif links.classes[link] in (NIC, RACK, CORE, ZONE):
                 self.sim.emit(
-                    LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))
+                    LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.get_nominal_bytes_per_s(link))
                 )
 
-    def distance(self, station: Station, other: Station) -> int:
+    def compute_distance(self, station: Station, other: Station) -> int:
         """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks, 3 between zones."""
         if station.index == other.index:
             return 0
@@ -299,7 +301,7 @@ class Network:
             return False
         return all(self.links.is_up(link) for link in self.topology.route(source, target))
 
-    def obstacle(self, source: Station, target: Station) -> str:
+    def describe_obstacle(self, source: Station, target: Station) -> str:
         """Describe the partition or link that blocks messages from ``source`` to ``target``; empty if none."""
         for token, cuts in self._partitions.items():
             if cuts(source.index, target.index):
@@ -326,11 +328,11 @@ class Network:
     def _both_ways(self, station: Station, other: Station) -> bool:
         return self.connected(station, other) and self.connected(other, station)
 
-    def message_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
+    def compute_message_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
         """Latency of a message on an idle path, without jitter."""
-        return self.messenger.latency_ns(source, target, size_bytes)
+        return self.messenger.compute_latency_ns(source, target, size_bytes)
 
-    def zone_latency_ns(self, source: Station, target: Station) -> int:
+    def get_zone_latency_ns(self, source: Station, target: Station) -> int:
         """The part of a message's latency that lies between zones; 0 within a zone."""
         if source.zone == target.zone:
             return 0
@@ -344,7 +346,7 @@ class Network:
         classes = (*TRAFFIC_CLASSES, ZONE) if self.topology.zone_links else TRAFFIC_CLASSES
         return {link_class: carried.get(link_class, (0, 0)) for link_class in classes}
 
-    def traffic(self) -> dict[str, int]:
+    def sum_traffic_bytes(self) -> dict[str, int]:
         """Bytes that flows, messages and disks have carried over each class of link so far; reading changes nothing."""
         return {link_class: carried for link_class, (carried, _) in self.sum_carried().items()}
 
@@ -355,7 +357,7 @@ class Network:
     def link_busy_now_s(self) -> defaultdict[int, float]:
         """By link: the seconds that flows, also those in flight, and messages between switches have taken of it."""
         self.messenger.flush_counters()
-        return self._flows.busy_now_s()
+        return self._flows.measure_busy_s()
 
     def observe_background(self, observer: Accounting) -> None:
         """Notify an observer of the start and the end of each transfer of the class ``background``."""
@@ -372,7 +374,7 @@ class Network:
         """
         self.messenger.flush_counters()
         for link in self._look_up(self.topology.pairs, "link", name):
-            before = self.links.factor(link)
+            before = self.links.get_capacity_factor(link)
             self.links.set_state(link, up=up, factor=capacity_factor, loss=loss, delay_ns=delay_ns)
             if 0.0 < capacity_factor < 1.0 and self.topology.mark_contended(link):
                 self.messenger.update_routes()
@@ -381,7 +383,7 @@ class Network:
                 self.note_speed_change()
                 # A link without capacity drops its messages at once.
                 self.messenger.rescale(link, before / capacity_factor if capacity_factor else 0.0)
-            self.sim.starts(f"{self.links.names[link]} is cut")
+            self.sim.note_condition_start(f"{self.links.names[link]} is cut")
         self._notify()
 
     def set_switch(self, name: str, up: bool) -> None:
@@ -395,7 +397,7 @@ class Network:
             self._switches_down[name] = None
         for link in links:
             self.links.set_powered(link, up)
-            self.sim.starts(f"{self.links.names[link]} is cut")
+            self.sim.note_condition_start(f"{self.links.names[link]} is cut")
         self.sim.emit(SwitchRestored(name) if up else SwitchLost(name))
         self._notify()
 
@@ -428,7 +430,7 @@ class Network:
         token = self._next_token
         self._next_token += 1
         self._partitions[token] = cuts
-        self.sim.starts(_partition_name(token))
+        self.sim.note_condition_start(_partition_name(token))
         self._notify()
         return token
 
@@ -441,7 +443,7 @@ class Network:
         """Clog a link in both directions, holding all traffic without loss (True), or release the traffic (False)."""
         for link in self._look_up(self.topology.pairs, "link", name):
             self.links.set_clogged(link, clogged)
-            self.sim.starts(f"{self.links.names[link]} is cut")
+            self.sim.note_condition_start(f"{self.links.names[link]} is cut")
         self._notify()
         if not clogged:
             self.messenger.release()
@@ -460,9 +462,9 @@ class Network:
 
     def crosses(self, station: Station, other: Station, name: str) -> bool:
         """Whether the route between the two machines uses the link ``name``. Raises :class:`NoSuchLink`."""
-        return not set(self.links_of(name)).isdisjoint(self.topology.route(station.index, other.index))
+        return not set(self.get_link_pair(name)).isdisjoint(self.topology.route(station.index, other.index))
 
-    def links_of(self, name: str) -> Sequence[int]:
+    def get_link_pair(self, name: str) -> Sequence[int]:
         """Both directions of a link. Raises :class:`NoSuchLink`."""
         return tuple(self._look_up(self.topology.pairs, "link", name))
 

@@ -21,7 +21,7 @@ from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork
 from feitian_sim.hardware.network.links import Links
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 NIC, RACK, CORE, ZONE = "nic", "rack", "core", "zone"
 
@@ -67,13 +67,13 @@ class Topology:
         self._rack_names = list(dict.fromkeys(machine.rack_name for machine in machines))
         self._nic_up: list[int] = []
         self._nic_down: list[int] = []
-        by_rack = [[kind.machine.nic for kind in kinds] for kinds in config.inventory.by_rack()]
+        by_rack = [[kind.machine.nic for kind in kinds] for kinds in config.inventory.list_kinds_by_rack()]
         nics_bps = [nic for nics in by_rack for nic in nics]
         #: Total NIC bandwidth of each rack of servers, bits per second.
         self.rack_nics_bps = [sum(nics) for nics in by_rack]
         for machine in machines:
             client = machine.rack == config.racks
-            rate = bytes_per_s(config.client_nic_bps if client else nics_bps[machine.index])
+            rate = convert_to_bytes_per_s(config.client_nic_bps if client else nics_bps[machine.index])
             switch = f"{machine.rack_name}/switch"
             up, down = self._join(f"{machine.name}/nic", machine.name, switch, rate, NIC)
             if config.sharing is not None:
@@ -104,7 +104,7 @@ class Topology:
 
     def _find_non_blocking(self) -> set[int]:
         """Return the uplinks of racks and zones that are as fast as all NICs behind them together."""
-        nominal = self._links.nominal_bytes_per_s
+        nominal = self._links.get_nominal_bytes_per_s
         offered: defaultdict[int, float] = defaultdict(float)
         for rack, zone, nic in zip(self._racks, self._zones, self._nic_up, strict=True):
             uplinks = self.pairs[f"{self._rack_names[rack]}/uplink"]
@@ -118,16 +118,16 @@ class Topology:
         names, links = config.zone_names, self._links
         rates = [0.0] * len(names)
         for zone, nic in zip(self._zones, self._nic_up, strict=True):
-            rates[zone] += links.nominal_bytes_per_s(nic)
+            rates[zone] += links.get_nominal_bytes_per_s(nic)
         if config.zones.bandwidth is not None:
-            rates = [bytes_per_s(config.zones.bandwidth)] * len(names)
+            rates = [convert_to_bytes_per_s(config.zones.bandwidth)] * len(names)
         joined = [self._join(f"{name}/uplink", name, "core", rate, ZONE) for name, rate in zip(names, rates, strict=True)]
         stated = {frozenset(pair.between): pair.latency for pair in config.zones.pairs}
         for (first, (up, _)), (last, (_, down)) in permutations(zip(names, joined, strict=True), 2):
             links.between_ns[up, down] = stated.get(frozenset((first, last)), config.zones.latency)
         return joined
 
-    def _across(self, way: tuple[int, ...], first: int, last: int) -> tuple[int, ...]:
+    def _insert_zone_links(self, way: tuple[int, ...], first: int, last: int) -> tuple[int, ...]:
         """Insert the links from zone ``first`` to zone ``last`` in the middle of ``way``."""
         if first == last:
             return way
@@ -144,15 +144,15 @@ class Topology:
         if source == target:
             return ()
         first, last = self._racks[source], self._racks[target]
-        between = () if first == last else self._fabric.between(first, last, source, target, flow)
+        between = () if first == last else self._fabric.route_between(first, last, source, target, flow)
         if self.zone_links:
-            between = self._across(between, self._zones[source], self._zones[target])
+            between = self._insert_zone_links(between, self._zones[source], self._zones[target])
         return (self._nic_up[source], *between, self._nic_down[target])
 
-    def between_racks(self, first: int, last: int, flow: int = 0) -> tuple[int, ...]:
+    def route_between_racks(self, first: int, last: int, flow: int = 0) -> tuple[int, ...]:
         """Return the links between two racks' switches for an aggregate transfer; empty within a rack."""
-        way = () if first == last else self._fabric.between(first, last, -1 - first, -1 - last, flow)
-        return self._across(way, self._rack_zones[first], self._rack_zones[last]) if self.zone_links else way
+        way = () if first == last else self._fabric.route_between(first, last, -1 - first, -1 - last, flow)
+        return self._insert_zone_links(way, self._rack_zones[first], self._rack_zones[last]) if self.zone_links else way
 
     def _join(
         self, name: str, lower: str, other: str, rate: float, link_class: str, pair: str | None = None
@@ -167,13 +167,13 @@ class Topology:
         return up, down
 
 
-def _uplink_rate(topology: Topology, config: ClusterConfig, network: TreeNetwork, rack: int) -> float:
+def _compute_uplink_rate(topology: Topology, config: ClusterConfig, network: TreeNetwork, rack: int) -> float:
     clients = config.client_config
     if rack == config.racks:
-        return bytes_per_s(clients.uplink or config.client_nic_bps * clients.machines)
+        return convert_to_bytes_per_s(clients.uplink or config.client_nic_bps * clients.machines)
     if network.uplink is not None:
-        return bytes_per_s(network.uplink)
-    return bytes_per_s(topology.rack_nics_bps[rack]) / network.oversubscription
+        return convert_to_bytes_per_s(network.uplink)
+    return convert_to_bytes_per_s(topology.rack_nics_bps[rack]) / network.oversubscription
 
 
 class _Tree:
@@ -183,18 +183,18 @@ class _Tree:
         self._up: list[int] = []
         self._down: list[int] = []
         for rack, name in enumerate(topology._rack_names):
-            rate = _uplink_rate(topology, config, network, rack)
+            rate = _compute_uplink_rate(topology, config, network, rack)
             up, down = topology._join(f"{name}/uplink", f"{name}/switch", "core/switch", rate, RACK)
             self._up.append(up)
             self._down.append(down)
         self._core: tuple[int, ...] = ()
         if network.core is not None:
-            core = topology._links.add("core", bytes_per_s(network.core), CORE)
+            core = topology._links.add("core", convert_to_bytes_per_s(network.core), CORE)
             topology.pairs["core"] = [core]
             topology.switches["core/switch"].append(core)
             self._core = (core,)
 
-    def between(self, first: int, last: int, source: int, target: int, flow: int) -> tuple[int, ...]:
+    def route_between(self, first: int, last: int, source: int, target: int, flow: int) -> tuple[int, ...]:
         """Links from one rack's switch to another's."""
         return (self._up[first], *self._core, self._down[last])
 
@@ -203,8 +203,8 @@ class _FatTree:
     """Fat tree: pods of edge and aggregation switches below core switches; clients connect to every core."""
 
     def __init__(self, topology: Topology, config: ClusterConfig, network: FatTreeNetwork) -> None:
-        half = _half_ports(config, network)
-        rate = bytes_per_s(network.link or config.fastest_nic_bps)
+        half = _compute_half_ports(config, network)
+        rate = convert_to_bytes_per_s(network.link or config.fastest_nic_bps)
         self._links = topology._links
         self._half = half
         self._clients = config.racks
@@ -220,40 +220,40 @@ class _FatTree:
             for core in range(half * half):
                 ends = f"pod{pod}-agg{core // half}/switch", f"core{core}/switch"
                 self._agg[pod, core] = topology._join(f"pod{pod}/core{core}", *ends, rate, CORE)
-        shared = _uplink_rate(topology, config, TreeNetwork(), config.racks) / (half * half)
+        shared = _compute_uplink_rate(topology, config, TreeNetwork(), config.racks) / (half * half)
         client = topology._rack_names[-1]
         for core in range(half * half):
             ends = f"{client}/switch", f"core{core}/switch"
             self._client.append(topology._join(f"{client}/uplink{core}", *ends, shared, RACK, f"{client}/uplink"))
 
-    def between(self, first: int, last: int, source: int, target: int, flow: int) -> tuple[int, ...]:
+    def route_between(self, first: int, last: int, source: int, target: int, flow: int) -> tuple[int, ...]:
         """Links from one rack's switch to another's, by equal-cost multipath."""
         chance = int.from_bytes(blake2b(f"{source}:{target}:{flow}".encode(), digest_size=8).digest(), "big")
         cores = self._half * self._half
-        chosen = self._through(first, last, chance % cores)
+        chosen = self._route_through_core(first, last, chance % cores)
         if not self._links.any_degraded or self._is_up(chosen):
             return chosen
-        others = [self._through(first, last, core) for core in range(cores)]
+        others = [self._route_through_core(first, last, core) for core in range(cores)]
         living = [way for way in others if self._is_up(way)]
         return living[chance // cores % len(living)] if living else chosen
 
     def _is_up(self, way: tuple[int, ...]) -> bool:
         return all(self._links.is_up(link) for link in way)
 
-    def _through(self, first: int, last: int, core: int) -> tuple[int, ...]:
+    def _route_through_core(self, first: int, last: int, core: int) -> tuple[int, ...]:
         agg = core // self._half
         if self._clients not in (first, last) and first // self._half == last // self._half:
             return self._edge[first, agg][0], self._edge[last, agg][1]
-        up = self._way(first, agg, core, 0)
-        return (*up, *reversed(self._way(last, agg, core, 1)))
+        up = self._list_links_to_core(first, agg, core, 0)
+        return (*up, *reversed(self._list_links_to_core(last, agg, core, 1)))
 
-    def _way(self, rack: int, agg: int, core: int, direction: int) -> tuple[int, ...]:
+    def _list_links_to_core(self, rack: int, agg: int, core: int, direction: int) -> tuple[int, ...]:
         if rack == self._clients:
             return (self._client[core][direction],)
         return self._edge[rack, agg][direction], self._agg[rack // self._half, core][direction]
 
 
-def _half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
+def _compute_half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
     """Return half the port count of a switch: as configured, or the smallest that fits all racks and machines.
 
     Raises :class:`ScenarioError` if the configured count is too small.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from functools import cache
 
-from feitian_sim.hardware.power.models import watts_at
+from feitian_sim.hardware.power.models import interpolate_watts
 from feitian_sim.hardware.time_integral import TimeIntegral
 
 #: Units of load in one busy core or disk.
@@ -25,13 +25,13 @@ class _PowerByLoad(dict[int, int]):
         self.full = full
 
     def __missing__(self, load: int) -> int:
-        microwatts = round(_MICROWATTS * watts_at(self._curve, min(load, self.full) / self.full))
+        microwatts = round(_MICROWATTS * interpolate_watts(self._curve, min(load, self.full) / self.full))
         self[load] = microwatts
         return microwatts
 
 
 @cache
-def _power_by_load(curve: tuple[float, ...], full: int) -> _PowerByLoad:
+def _get_power_table(curve: tuple[float, ...], full: int) -> _PowerByLoad:
     """Return the cached load-to-power table that all identical devices share."""
     return _PowerByLoad(curve, full)
 
@@ -47,7 +47,7 @@ class PowerDraw:
 
     def __init__(self, meter: TimeIntegral, curve: tuple[float, ...], units: int = 1, off_watts: float = 0.0) -> None:
         self._meter = meter
-        self._working = _power_by_load(curve, units * ONE)
+        self._working = _get_power_table(curve, units * ONE)
         self._off_watts = off_watts
         self._busy = 0
         # With ``_busy``, the integral of the load, as in TimeIntegral.
@@ -58,7 +58,7 @@ class PowerDraw:
     def turn(self, on: bool, *, has_power: bool = True) -> None:
         """Turn the device on or off; ``has_power``: whether its rack has power."""
         off_watts = self._off_watts if has_power else 0.0
-        self._by_load = self._working if on else _power_by_load((off_watts, off_watts), self._working.full)
+        self._by_load = self._working if on else _get_power_table((off_watts, off_watts), self._working.full)
         self.load(0)
 
     def load(self, thousandths: int) -> None:

@@ -23,8 +23,8 @@ from feitian_sim.hardware.facts import RackPowerLost, RackPowerRestored, SwitchL
 from feitian_sim.hardware.flows.engine import Carried
 from feitian_sim.hardware.power.draw import PowerDraw
 from feitian_sim.hardware.time_integral import TimeIntegral
-from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.portable_math import sum_sequentially
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
@@ -73,8 +73,8 @@ class EnergyAccount:
             if disk.config is not config:
                 config = disk.config
                 idle, full = watts = config.watts
-                read = _price(full - idle, bytes_per_s(config.read_bandwidth))
-                write = _price(full - idle, bytes_per_s(config.write_bandwidth))
+                read = _price(full - idle, convert_to_bytes_per_s(config.read_bandwidth))
+                write = _price(full - idle, convert_to_bytes_per_s(config.write_bandwidth))
             disk.measure(PowerDraw(self._disks, watts))
             prices[disk.read_link] += read
             prices[disk.write_link] += write
@@ -82,16 +82,16 @@ class EnergyAccount:
     def _measure_switch(self, name: str, links: Sequence[int], watts: tuple[float, ...]) -> None:
         idle, full = watts
         self._draws[name], self._off[name] = PowerDraw(self._switches, watts), 0
-        capacity = plain_sum(self._network.links.nominal_bytes_per_s(link) for link in links)
+        capacity = sum_sequentially(self._network.links.get_nominal_bytes_per_s(link) for link in links)
         for link in links:
             self._network.links.byte_femtojoules[link] += _price(full - idle, capacity)
 
     def price_bundle(self, bundle: int, links: Sequence[int]) -> None:
         """Set the energy per byte of the aggregate link ``bundle`` to the weighted average of ``links``."""
         there = self._network.links
-        rates = [there.nominal_bytes_per_s(link) for link in links]
+        rates = [there.get_nominal_bytes_per_s(link) for link in links]
         prices = [there.byte_femtojoules[link] for link in links]
-        there.byte_femtojoules[bundle] = round(plain_sum(map(mul, prices, rates)) / plain_sum(rates))
+        there.byte_femtojoules[bundle] = round(sum_sequentially(map(mul, prices, rates)) / sum_sequentially(rates))
 
     def _turn(self, switch: str, reasons: int) -> None:
         if switch in self._draws:

@@ -11,7 +11,7 @@ from pydantic import AfterValidator, Field, field_validator
 from feitian_sim.kernel import StrictModel
 
 
-def _curve(watts: tuple[float, ...]) -> tuple[float, ...]:
+def _check_curve(watts: tuple[float, ...]) -> tuple[float, ...]:
     if len(watts) < 2:
         raise ValueError(f"write the watts when idle and when fully loaded, as in [86, 117]; found {list(watts)}")
     if watts[-1] < watts[0]:
@@ -19,17 +19,17 @@ def _curve(watts: tuple[float, ...]) -> tuple[float, ...]:
     return watts
 
 
-def _line(watts: tuple[float, ...]) -> tuple[float, ...]:
+def _check_line(watts: tuple[float, ...]) -> tuple[float, ...]:
     if len(watts) > 2:
         raise ValueError(f"write two numbers, the watts when idle and when fully loaded; found {len(watts)}")
-    return _curve(watts)
+    return _check_curve(watts)
 
 
 _Watts = Annotated[float, Field(ge=0, allow_inf_nan=False)]
 #: Watts at equal steps of load, from idle to fully loaded.
-PowerCurve = Annotated[tuple[_Watts, ...], AfterValidator(_curve)]
+PowerCurve = Annotated[tuple[_Watts, ...], AfterValidator(_check_curve)]
 #: Watts when idle and when fully loaded; between them power is proportional to load.
-PowerLine = Annotated[tuple[_Watts, ...], AfterValidator(_line)]
+PowerLine = Annotated[tuple[_Watts, ...], AfterValidator(_check_line)]
 
 #: Measured machines: watts at 0, 10, ... 100 % load. Source: results of SPECpower_ssj2008, as in CloudSim (Beloglazov and
 #: Buyya, Concurrency and Computation 24(13), 2012, and its later classes ``PowerModelSpecPower...``).
@@ -64,7 +64,7 @@ class MachinePower(StrictModel):
     @field_validator("watts", mode="before")
     @classmethod
     def _is_no_single_number(cls, watts: Any) -> Any:
-        return _curve((watts,)) if isinstance(watts, int | float) else watts
+        return _check_curve((watts,)) if isinstance(watts, int | float) else watts
 
     @field_validator("watts")
     @classmethod
@@ -79,7 +79,7 @@ class MachinePower(StrictModel):
         return MEASURED_MACHINES[self.watts] if isinstance(self.watts, str) else self.watts
 
 
-def watts_at(curve: tuple[float, ...], load: float) -> float:
+def interpolate_watts(curve: tuple[float, ...], load: float) -> float:
     """Return the watts at a load between 0 and 1, interpolating linearly between the points of the curve."""
     place = load * (len(curve) - 1)
     step = min(int(place), len(curve) - 2)

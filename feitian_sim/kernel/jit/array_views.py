@@ -20,7 +20,7 @@ _MAX_KEPT_BYTES = 64 << 20
 
 def view_arguments(arguments: tuple[Any, ...], kinds: str) -> list[Any]:
     """Return writable views of ``arguments``, in which numbers of the numpy ``kinds`` (such as "iu") are Python's."""
-    return [value if isinstance(value, int) else _view(value, kinds) for value in arguments]
+    return [value if isinstance(value, int) else _create_view(value, kinds) for value in arguments]
 
 
 def release_views() -> None:
@@ -28,7 +28,7 @@ def release_views() -> None:
     _latest.clear()
 
 
-def _view(value: Any, kinds: str) -> Any:
+def _create_view(value: Any, kinds: str) -> Any:
     if isinstance(value, np.ndarray):
         if value.dtype.names:
             return _Records(value, kinds)
@@ -55,17 +55,17 @@ class _Records(dict[Any, Any]):
     def __init__(self, array: Any, kinds: str) -> None:
         self._array, self._kinds, self.shape = np.asarray(array), kinds, array.shape
         self._columns = [self._array[name] for name in array.dtype.names]
-        self._views = [_view(column, kinds) for column in self._columns]
+        self._views = [_create_view(column, kinds) for column in self._columns]
         self._row_class = _define_row(array.dtype)
         self._nested = [name for name in array.dtype.names if array.dtype[name].shape]
 
     def __missing__(self, index: Any) -> Any:
         if isinstance(part := self._array[index], np.ndarray):
-            return _view(part, self._kinds)
+            return _create_view(part, self._kinds)
         row = self._row_class()
         row._views, row._columns, row._index, row._record = self._views, self._columns, index, part
         for name in self._nested:
-            setattr(row, name, _view(part[name], self._kinds))
+            setattr(row, name, _create_view(part[name], self._kinds))
         return self.setdefault(index, row)
 
     def __setitem__(self, index: Any, row: Any) -> None:

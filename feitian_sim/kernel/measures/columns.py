@@ -24,7 +24,8 @@ _MAX_READS = 256
 class Columns(Mapping[str, Column]):
     """Columns of ``row_count`` values each, by name. ``read(name)`` returns one when it is first needed.
 
-    A column that was looked up stays in memory for as long as this mapping does. See :func:`peek` and :func:`view`.
+    A column that was looked up stays in memory for as long as this mapping does. See :func:`peek` and
+    :func:`create_view`.
     """
 
     __slots__ = ("_held", "_names", "_read", "_reads", "row_count")
@@ -65,14 +66,14 @@ def peek(columns: Mapping[str, Column], name: str) -> Column:
     return columns.peek(name) if isinstance(columns, Columns) else columns[name]
 
 
-def view(columns: Mapping[str, Column]) -> Mapping[str, Column]:
+def create_view(columns: Mapping[str, Column]) -> Mapping[str, Column]:
     """Return the same columns; the long ones that are looked up in the result are released with it."""
     if isinstance(columns, Columns) and columns.row_count > BLOCK_ROWS:
         return Columns(columns, columns.peek, columns.row_count)
     return columns
 
 
-def row_count(columns: Mapping[str, Column]) -> int:
+def count_rows(columns: Mapping[str, Column]) -> int:
     """Return the number of rows, without reading a column."""
     return columns.row_count if isinstance(columns, Columns) else len(next(iter(columns.values()), ()))
 
@@ -81,17 +82,17 @@ def select(columns: Mapping[str, Column], keep: Column) -> Mapping[str, Column]:
     """Return the rows for which the boolean mask ``keep`` is true. Each column is filtered when it is needed."""
     count = int(np.count_nonzero(keep))
     if count == len(keep) > BLOCK_ROWS:
-        return view(columns)
+        return create_view(columns)
     return Columns(columns, lambda name: peek(columns, name)[keep], count)
 
 
-def among(column: Column, texts: Collection[str]) -> Column:
+def is_among(column: Column, texts: Collection[str]) -> Column:
     """Return a mask of the values that are in ``texts``. Unlike ``np.isin``, it makes no fixed-width copy of strings."""
     if column.dtype != object:
         return np.isin(column.astype(str, copy=False), list(texts))
     return np.fromiter(map(frozenset(texts).__contains__, column), np.bool_, len(column))
 
 
-def blocks(count: int) -> Iterator[slice]:
+def split_into_blocks(count: int) -> Iterator[slice]:
     """Yield slices that cover ``count`` rows, to bound the size of temporary arrays."""
     return (slice(first, first + BLOCK_ROWS) for first in range(0, count, BLOCK_ROWS))

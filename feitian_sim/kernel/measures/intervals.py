@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.columns import split_into_blocks
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Tables
 
 #: Start and end; the end is infinity if the interval was still open at the end of the run.
@@ -25,14 +25,16 @@ def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
     return union
 
 
-def lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
+def measure_lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
     """Return each interval's length; unfinished ones count until the end of the run, as lower bounds."""
     start_s, end_s = np.array(list(intervals), dtype=np.float64).reshape(-1, 2).T
     has_ended = np.isfinite(end_s)
     return Durations((end_s - start_s)[has_ended], tables.duration_s - start_s[~has_ended])
 
 
-def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables) -> float | None:
+def measure_longest_pause(
+    served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables
+) -> float | None:
     """Return the longest outage after the warm-up, during which clients needed a service but none was served.
 
     ``served_s``: the times at which requests were served, in ascending order. The other columns describe the requests;
@@ -43,20 +45,20 @@ def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: 
         return None
     served_s = served_s[np.searchsorted(served_s, tables.warmup_s) :]
     last_s = min(tables.duration_s, np.max(end_s, where=has_failed | np.isinf(end_s), initial=0.0))
-    of_any, of_failed = _FirstStart(start_s, end_s), _FirstStart(start_s[has_failed], end_s[has_failed])
+    first_start, first_failed_start = _FirstStart(start_s, end_s), _FirstStart(start_s[has_failed], end_s[has_failed])
 
-    def pauses_s(from_s: Column, to_s: Column) -> Column:
+    def compute_pauses_s(from_s: Column, to_s: Column) -> Column:
         # A request that succeeded within a gap was served before it: only its response was in flight.
-        first_s = np.minimum(of_any.at(to_s), of_failed.at(from_s))
-        found: Column = np.where(np.isinf(to_s), last_s, to_s) - np.maximum(from_s, first_s)
-        return found
+        first_s = np.minimum(first_start.find_start_s(to_s), first_failed_start.find_start_s(from_s))
+        lengths_s: Column = np.where(np.isinf(to_s), last_s, to_s) - np.maximum(from_s, first_s)
+        return lengths_s
 
     closed_s, previous_s = 0.0, np.array([tables.warmup_s])
-    for block in blocks(len(served_s)):
+    for block in split_into_blocks(len(served_s)):
         to_s = served_s[block]
-        closed_s = max(closed_s, float(np.max(pauses_s(np.append(previous_s, to_s[:-1]), to_s))))
+        closed_s = max(closed_s, float(np.max(compute_pauses_s(np.append(previous_s, to_s[:-1]), to_s))))
         previous_s = to_s[-1:]
-    open_s = float(pauses_s(previous_s, np.array([math.inf]))[0])
+    open_s = float(compute_pauses_s(previous_s, np.array([math.inf]))[0])
     return AtLeast(open_s) if open_s > closed_s else closed_s
 
 
@@ -71,10 +73,10 @@ class _FirstStart:
         parts = (start_s[:in_order], end_s[:in_order]), (start_s[order], end_s[order])
         self._parts = [(np.minimum.accumulate(starts[::-1])[::-1], ends) for starts, ends in parts if len(ends)]
 
-    def at(self, times_s: Column) -> Column:
+    def find_start_s(self, times_s: Column) -> Column:
         """Return that start for each of ``times_s``, or infinity if there is no such request."""
-        found = np.full(len(times_s), math.inf)
+        starts_s = np.full(len(times_s), math.inf)
         for earliest_s, end_s in self._parts:
             places = np.searchsorted(end_s, times_s)
-            np.minimum(found, earliest_s[np.minimum(places, len(end_s) - 1)], out=found, where=places < len(end_s))
-        return found
+            np.minimum(starts_s, earliest_s[np.minimum(places, len(end_s) - 1)], out=starts_s, where=places < len(end_s))
+        return starts_s

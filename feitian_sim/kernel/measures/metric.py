@@ -2,9 +2,9 @@
 
 Each subsystem declares its metrics in ``metrics.py`` as a tuple of :class:`Metric`; the command, expectations, tables and
 the report read them there. Most are computed by one of the functions here: :func:`count`, :func:`total`, :func:`largest`,
-:func:`lasted`, :func:`failovers`. A metric of many values (the latency of each operation) is expanded to the statistics
-``.mean .p50 .p95 .p99 .max .count``, some also to ``.p999``, the 99.9th percentile. A metric with nothing to measure in a
-run is absent from it. The statistics over runs count an absent total as zero: see :func:`list_idle_totals`.
+:func:`lasted`, :func:`measure_failovers`. A metric of many values (the latency of each operation) is expanded to the
+statistics ``.mean .p50 .p95 .p99 .max .count``, some also to ``.p999``, the 99.9th percentile. A metric with nothing to
+measure in a run is absent from it. The statistics over runs count an absent total as zero: see :func:`list_idle_totals`.
 
 A repair, a job or a read may still be open when the run ends. A metric of durations counts its elapsed time
 (:class:`Durations`), and values that it could raise are lower bounds (:class:`AtLeast`). There are two kinds of open
@@ -28,7 +28,7 @@ from typing import Any, Literal
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.measures.columns import BLOCK_ROWS, among, peek, row_count, select, view
+from feitian_sim.kernel.measures.columns import BLOCK_ROWS, count_rows, create_view, is_among, peek, select
 
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
@@ -62,7 +62,7 @@ class AtLeast(float):
         return AtLeast, (float(self), self.maximum)
 
 
-def upper_bound(value: float) -> float:
+def get_upper_bound(value: float) -> float:
     """Return ``value.maximum`` for an :class:`AtLeast`, and otherwise the value itself."""
     return value.maximum if isinstance(value, AtLeast) else value
 
@@ -71,7 +71,7 @@ def _create_empty_array() -> Floats:
     return np.zeros(0, dtype=np.float64)
 
 
-def _or_ones(weights: Column | None, values: Floats) -> Column:
+def _default_to_ones(weights: Column | None, values: Floats) -> Column:
     return np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
 
 
@@ -104,7 +104,7 @@ class Durations:
         if not len(lasted_s):
             return self
         failed = np.maximum(lasted_s, np.max(self.ended, initial=0.0))
-        repeats = np.concatenate([times, _or_ones(self.open_weights, self.open)])
+        repeats = np.concatenate([times, _default_to_ones(self.open_weights, self.open)])
         return replace(
             self, open=np.concatenate([failed, self.open]), open_weights=repeats if np.any(repeats != 1) else None
         )
@@ -124,27 +124,27 @@ class Durations:
         return len(self.ended) if self.weights is None else int(np.sum(self.weights))
 
     def __len__(self) -> int:
-        return self.ended_count + int(np.sum(_or_ones(self.open_weights, self.open))) + len(self.recurring)
+        return self.ended_count + int(np.sum(_default_to_ones(self.open_weights, self.open))) + len(self.recurring)
 
-    def _repeats(self) -> Column | None:
+    def _join_weights(self) -> Column | None:
         """The repetitions of the leading values of ``ended`` followed by ``open``."""
         if self.open_weights is None:
             return self.weights
-        return np.concatenate([_or_ones(self.weights, self.ended), self.open_weights])
+        return np.concatenate([_default_to_ones(self.weights, self.ended), self.open_weights])
 
-    def longest(self) -> float:
+    def compute_max(self) -> float:
         """Return the longest duration; a lower bound if an unfinished operation could still exceed it."""
         ended = float(np.max(self.ended)) if len(self.ended) else -math.inf
-        still = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
+        unfinished = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
         if len(self.open) or self.has_backlog or self.is_shortened:
-            return AtLeast(max(ended, still))
-        return AtLeast(still, still) if still > ended else ended
+            return AtLeast(max(ended, unfinished))
+        return AtLeast(unfinished, unfinished) if unfinished > ended else ended
 
     def mean(self) -> float:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
         if len(self) == self.ended_count and not self.is_shortened:
             return float(np.average(self.ended, weights=self.weights))
-        values, repeats = np.concatenate([self.ended, self.open]), self._repeats()
+        values, repeats = np.concatenate([self.ended, self.open]), self._join_weights()
         if repeats is None and len(values) > BLOCK_ROWS:
             cuts = _sort_into_groups(values, self.recurring)
             repeats = np.diff(cuts)
@@ -157,14 +157,14 @@ class Durations:
 
     def quantile(self, share: float) -> float:
         """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
-        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self._repeats(), share)
+        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self._join_weights(), share)
         if self.is_shortened:
             return AtLeast(found)
         if len(self.open):
             # Each of ``open`` may still take longer than all the others.
-            longest = float(self.longest())
+            longest = float(self.compute_max())
             longer = np.full(len(self.open), 2 * longest + 1)
-            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self._repeats(), share)
+            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self._join_weights(), share)
             if highest != found:
                 return AtLeast(found, math.inf if highest > longest else highest)
         return found if is_known else self._mark_censored(found)
@@ -174,10 +174,12 @@ class Durations:
 
         In a long sample, the rank of a value, counted from the longest, may be off by 0.1 %.
         """
-        found, is_known = _quantiles(np.concatenate([self.ended, self.open]), self.recurring, self._repeats(), shares)
+        found, is_known = _quantiles(
+            np.concatenate([self.ended, self.open]), self.recurring, self._join_weights(), shares
+        )
         if len(self.open):
-            longer = np.full(len(self.open), 2 * float(self.longest()) + 1)
-            highest, _ = _quantiles(np.concatenate([self.ended, longer]), self.recurring, self._repeats(), shares)
+            longer = np.full(len(self.open), 2 * float(self.compute_max()) + 1)
+            highest, _ = _quantiles(np.concatenate([self.ended, longer]), self.recurring, self._join_weights(), shares)
             is_known &= highest == found
         return found, ~is_known | self.is_shortened
 
@@ -204,7 +206,7 @@ PERCENTILES = {"p50": 0.50, "p95": 0.95, "p99": 0.99, "p999": 0.999}
 STATISTICS: dict[str, Callable[[Durations], float]] = {
     "mean": lambda values: values.mean(),
     **{name: methodcaller("quantile", share) for name, share in PERCENTILES.items()},
-    "max": lambda values: values.longest(),
+    "max": lambda values: values.compute_max(),
     "count": lambda values: float(values.ended_count),
     "open": lambda values: float(len(values) - values.ended_count),
 }
@@ -293,20 +295,20 @@ def _weigh_samples(values: Floats, censored: Floats, repeats: Column | None) -> 
     return found, times, weights, known
 
 
-def rows(columns: Mapping[str, Column], /, **values: object) -> Mapping[str, Column]:
+def select_rows(columns: Mapping[str, Column], /, **values: object) -> Mapping[str, Column]:
     """Filter rows by column values; a tuple matches any of its elements, as in ``op=("write", "append")``."""
     if not columns or not values:
-        return view(columns)
+        return create_view(columns)
     keep = np.logical_and.reduce(
         [
-            among(peek(columns, name), value) if isinstance(value, tuple) else peek(columns, name) == value
+            is_among(peek(columns, name), value) if isinstance(value, tuple) else peek(columns, name) == value
             for name, value in values.items()
         ]
     )
     return select(columns, keep)
 
 
-def ratio(part: float, whole: float) -> float | None:
+def compute_ratio(part: float, whole: float) -> float | None:
     """``part`` divided by ``whole``; None if ``whole`` is 0."""
     return part / whole if whole else None
 
@@ -337,9 +339,9 @@ class Tables:
         """Return the columns of one fact kind by name; empty if it never occurred. Times are float seconds."""
         if kind not in self._seen:
             self._seen[kind] = self._read(kind)
-        return view(self._seen[kind])
+        return create_view(self._seen[kind])
 
-    def column(self, kind: str, name: str) -> Column:
+    def read_column(self, kind: str, name: str) -> Column:
         """Return one column of a fact kind; empty if it never occurred. Raises KeyError for an unknown column."""
         columns = self.columns(kind)
         return columns[name] if columns else np.zeros(0)
@@ -350,39 +352,39 @@ class Tables:
         return dict(zip(columns[key].astype(str).tolist(), columns[column].tolist(), strict=True)) if columns else {}
 
     def count(self, kind: str, /, **values: object) -> int:
-        """Count the facts of a kind, optionally filtered by column ``values`` as in :func:`rows`."""
-        return row_count(rows(self.columns(kind), **values))
+        """Count the facts of a kind, optionally filtered by column ``values`` as in :func:`select_rows`."""
+        return count_rows(select_rows(self.columns(kind), **values))
 
-    def of_machines(self, machines: Iterable[str]) -> Tables:
+    def select_machines(self, machines: Iterable[str]) -> Tables:
         """Return tables restricted to these machines; facts without a ``machine`` column are kept."""
         names = tuple(machines)
 
         def read(kind: str) -> Mapping[str, Column]:
             columns = self.columns(kind)
-            return rows(columns, machine=names) if "machine" in columns else columns
+            return select_rows(columns, machine=names) if "machine" in columns else columns
 
         return Tables(read, duration_s=self.duration_s, warmup_s=self.warmup_s)
 
-    def about_faults(self, kind: str) -> Tables:
+    def restrict_to_fault_kind(self, kind: str) -> Tables:
         """Return the same tables with ``fault_kind`` set, for metrics restricted to one kind of fault."""
         return Tables(self.columns, duration_s=self.duration_s, warmup_s=self.warmup_s, fault_kind=kind)
 
     def total(self, kind: str, column: str, /, **values: object) -> float:
         """Sum of a column over the facts of a kind; 0 when none happened."""
-        found = rows(self.columns(kind), **values)
+        found = select_rows(self.columns(kind), **values)
         return float(np.sum(found[column])) if found else 0.0
 
-    def last(self, kind: str, column: str) -> float | None:
+    def find_last(self, kind: str, column: str) -> float | None:
         """Return the value of ``column`` in the last fact of a kind, or None if there is no such fact."""
-        found = self.column(kind, column)
-        return float(found[-1]) if len(found) else None
+        values = self.read_column(kind, column)
+        return float(values[-1]) if len(values) else None
 
-    def growth(self, kind: str, column: str, /, **values: object) -> float | None:
+    def measure_growth(self, kind: str, column: str, /, **values: object) -> float | None:
         """Return how much a sampled running total grew from the end of the warm-up to the end of the run.
 
         A run takes a sample at both times. Without such samples the total is interpolated, from 0 at time 0.
         """
-        samples = rows(self.columns(kind), **values)
+        samples = select_rows(self.columns(kind), **values)
         if not samples or not len(samples[column]):
             return None
         times, totals = samples["time_s"], samples[column].astype(np.float64)
@@ -390,37 +392,37 @@ class Tables:
             times, totals = np.insert(times, 0, 0.0), np.insert(totals, 0, 0.0)
         return float(totals[-1] - np.interp(self.warmup_s, times, totals))
 
-    def settled(self, kind: str, /, **values: object) -> Mapping[str, Column]:
+    def select_after_warmup(self, kind: str, /, **values: object) -> Mapping[str, Column]:
         """Return the columns of the facts of a kind published after the warm-up, filtered by ``values``."""
         columns = self.columns(kind)
         if not columns:
             return {}
-        return rows(select(columns, peek(columns, "time_s") >= self.warmup_s), **values)
+        return select_rows(select(columns, peek(columns, "time_s") >= self.warmup_s), **values)
 
-    def settled_total(self, kind: str, column: str, /, **values: object) -> float:
+    def sum_after_warmup(self, kind: str, column: str, /, **values: object) -> float:
         """Sum a column over the facts after the warm-up. A sample at the very end of the warm-up belongs to it."""
-        facts = self.settled(kind, **values)
+        facts = self.select_after_warmup(kind, **values)
         from_s = self.warmup_s + 1e-9 if self.warmup_s else -1.0
         return float(np.sum(facts[column], where=facts["time_s"] > from_s)) if facts else 0.0
 
-    def per_s(self, amount: float) -> float:
+    def compute_per_s(self, amount: float) -> float:
         """Divide ``amount`` by the run's duration after the warm-up, in seconds."""
         return amount / max(1e-9, self.duration_s - self.warmup_s)
 
     def mark_if_unfinished(self, amount: float, ends_as: str, *what: str) -> float:
         """Return ``amount``, marked as a lower bound if work that adds to it is unfinished.
 
-        The other arguments are as for :meth:`durations`.
+        The other arguments are as for :meth:`collect_durations`.
         """
-        return amount if self.durations(None, ends_as, *what) is None else AtLeast(amount)
+        return amount if self.collect_durations(None, ends_as, *what) is None else AtLeast(amount)
 
-    def durations(self, ended: Column | None, ends_as: str, *what: str) -> Durations | None:
+    def collect_durations(self, ended: Column | None, ends_as: str, *what: str) -> Durations | None:
         """Combine the ``ended`` durations with the elapsed times of unfinished operations (run.unfinished).
 
         Only operations whose end is a fact of the kind ``ends_as`` count; ``what`` restricts them by name. Returns None
         if there are neither ended nor unfinished ones.
         """
-        unfinished, complete = self.columns("run.unfinished"), self.column("run.load_complete", "load")
+        unfinished, complete = self.columns("run.unfinished"), self.read_column("run.load_complete", "load")
         known = np.asarray(ended if ended is not None else (), dtype=np.float64)
         if not unfinished:
             return Durations(known) if ended is not None else None
@@ -447,7 +449,7 @@ class Tables:
 
     def are_closed(self, loads: npt.ArrayLike) -> Column:
         """Return a mask of the names in ``loads`` that are closed loops of clients (run.closed_load)."""
-        return np.isin(np.asarray(loads).astype(str), self.column("run.closed_load", "load").astype(str))
+        return np.isin(np.asarray(loads).astype(str), self.read_column("run.closed_load", "load").astype(str))
 
 
 def count(kind: str, /, *, if_any: str = "", **values: object) -> Callable[[Tables], float | None]:
@@ -467,7 +469,7 @@ def largest(column: str, *kinds: str) -> Callable[[Tables], float | None]:
     """Build a metric function for the maximum of a column over facts of these kinds; None if there are none."""
 
     def compute(tables: Tables) -> float | None:
-        found = np.concatenate([tables.column(kind, column) for kind in kinds])
+        found = np.concatenate([tables.read_column(kind, column) for kind in kinds])
         return float(np.max(found)) if len(found) else None
 
     return compute
@@ -483,13 +485,13 @@ def lasted(
     """
 
     def compute(tables: Tables) -> Durations | None:
-        columns = tables.settled(kind, **values) if settled else rows(tables.columns(kind), **values)
-        return tables.durations(columns["time_s"] - columns[since] if columns else None, kind, *what)
+        columns = tables.select_after_warmup(kind, **values) if settled else select_rows(tables.columns(kind), **values)
+        return tables.collect_durations(columns["time_s"] - columns[since] if columns else None, kind, *what)
 
     return compute
 
 
-def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
+def measure_failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
     """Return the seconds of each of :func:`list_failovers`; None if no leader ever served or stopped."""
     if not tables.count(stopped) and not tables.count(ready):
         return None
@@ -514,8 +516,10 @@ def list_failovers(stopped: str, ready: str, tables: Tables, service: str = "") 
         served_s = float(np.min(later)) if len(later) else math.inf
         if served_s > time_s:
             over.setdefault(served_s, time_s)
-    ended = rows(tables.columns("nuwa.service_leaderless"), service=service, elected=True)
-    still = rows(tables.columns("run.unfinished"), ends_as="nuwa.service_leaderless", what=service) if service else {}
+    ended = select_rows(tables.columns("nuwa.service_leaderless"), service=service, elected=True)
+    still = (
+        select_rows(tables.columns("run.unfinished"), ends_as="nuwa.service_leaderless", what=service) if service else {}
+    )
     vacancies = list(zip(ended["start_s"].tolist(), ended["time_s"].tolist(), strict=True)) if ended else []
     for start_s, elected_s in vacancies + [(float(start_s), math.inf) for start_s in still.get("start_s", ())]:
         later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _create_empty_array()
@@ -529,7 +533,7 @@ def without_kind(name: str) -> str:
     return re.sub(r"\[.*\]", "", name)
 
 
-def kind_of(name: str) -> str:
+def parse_metric_kind(name: str) -> str:
     """The machine kind or fault kind that a metric is restricted to; empty for all."""
     return name.partition("[")[2].rpartition("]")[0]
 
@@ -618,36 +622,36 @@ class Metric:
         left_out = (() if self.unit == "s" else _OF_DURATIONS) + (() if self.tail else ("p999",))
         return tuple(name for name in STATISTICS if name not in left_out)
 
-    def of_kind(self, kind: str) -> Metric:
+    def tag_with_kind(self, kind: str) -> Metric:
         """Return this metric with its id tagged by a machine or fault kind: ``hardware.disk_use_ratio[new]``."""
         return replace(self, id=f"{self.id}[{kind}]")
 
-    def names(self) -> tuple[str, ...]:
+    def list_value_names(self) -> tuple[str, ...]:
         """The names under which its values appear."""
         return tuple(f"{self.id}.{name}" for name in self.statistic_names) or (self.id,)
 
-    def unit_of(self, name: str) -> str:
+    def get_value_unit(self, name: str) -> str:
         """The unit of one of its values: a count has none."""
         return "" if self.statistics and name.endswith((".count", ".open")) else self.unit
 
-    def values(self, tables: Tables) -> dict[str, float]:
+    def measure_values(self, tables: Tables) -> dict[str, float]:
         """Its values in one run by name; empty when there is nothing to measure."""
-        compute = None if any(map(tables.count, self.unknown_with)) else self.compute(tables)
-        if compute is None:
+        measured = None if any(map(tables.count, self.unknown_with)) else self.compute(tables)
+        if measured is None:
             return {}
         if not self.statistics:
-            assert not isinstance(compute, Durations), f"{self.id} is one value"
-            return {self.id: compute if isinstance(compute, AtLeast) else float(compute)}
-        many = compute if isinstance(compute, Durations) else Durations(np.asarray(compute, dtype=np.float64))
-        names = self.statistic_names if len(many) else ("count",)
-        return {f"{self.id}.{name}": STATISTICS[name](many) for name in names}
+            assert not isinstance(measured, Durations), f"{self.id} is one value"
+            return {self.id: measured if isinstance(measured, AtLeast) else float(measured)}
+        durations = measured if isinstance(measured, Durations) else Durations(np.asarray(measured, dtype=np.float64))
+        names = self.statistic_names if len(durations) else ("count",)
+        return {f"{self.id}.{name}": STATISTICS[name](durations) for name in names}
 
 
 def measure(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]:
     """Every value of every metric in one run, in the order of the metrics."""
     values: dict[str, float] = {}
     for metric in metrics:
-        values.update(metric.values(tables))
+        values.update(metric.measure_values(tables))
     return values
 
 
@@ -655,7 +659,7 @@ def measure_kinds(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]
     """The values per machine kind and fault kind, of the metrics that have such a breakdown."""
     values: dict[str, float] = {}
     for metric, of_kind in _break_down(metrics, tables):
-        values.update(metric.values(of_kind))
+        values.update(metric.measure_values(of_kind))
     return values
 
 
@@ -668,7 +672,7 @@ def _break_down(metrics: Iterable[Metric], tables: Tables) -> Iterator[tuple[Met
     for kinds, of_kinds in by_kinds.items():
         for kind, of_kind in kinds.tables(tables).items():
             for metric in of_kinds:
-                yield metric.of_kind(kind), of_kind
+                yield metric.tag_with_kind(kind), of_kind
 
 
 def list_idle_totals(metrics: Iterable[Metric], tables: Tables, values: Mapping[str, float]) -> list[str]:

@@ -9,7 +9,7 @@ from numbers import Real
 from feitian_sim.kernel.components import ACTIVE_SIMULATION
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.facts import Fact, fact
-from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, rows
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, select_rows
 
 _NAME = re.compile(r"[a-z][a-z0-9_]*")
 _ID = re.compile(rf"plugin\.({_NAME.pattern})(?:\.(sum|last))?")
@@ -62,8 +62,8 @@ def find_plugin_metric(metric_id: str) -> Metric | None:
 
     def compute(tables: Tables) -> Measured:
         if aggregate == "last":
-            return float(rows(tables.columns(PluginSample.kind), name=name)["value"][-1])
-        values = tables.settled(PluginSample.kind, name=name)["value"]
+            return float(select_rows(tables.columns(PluginSample.kind), name=name)["value"][-1])
+        values = tables.select_after_warmup(PluginSample.kind, name=name)["value"]
         return math.fsum(values) if aggregate else values
 
     subject = {"sum": "The sum of the values", "last": "The last value"}.get(aggregate, "The values")
@@ -80,6 +80,6 @@ def find_plugin_metric(metric_id: str) -> Metric | None:
 
 def list_plugin_metrics(tables: Tables) -> list[Metric]:
     """Return the metrics that the plug-ins of a run have recorded."""
-    names = sorted(set(tables.column(PluginSample.kind, "name").tolist()))
+    names = sorted(set(tables.read_column(PluginSample.kind, "name").tolist()))
     metrics = (find_plugin_metric(f"plugin.{name}{suffix}") for name in names for suffix in ("", ".sum", ".last"))
     return [metric for metric in metrics if metric is not None]

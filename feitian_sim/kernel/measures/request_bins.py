@@ -2,7 +2,7 @@
 
 A model that records no single requests of the fact kind ``K`` emits ``K_bin`` instead: ``count`` requests of
 ``size_bytes`` in all, which took ``latency_ns`` each and ended from ``from_ns`` to ``until_ns``.
-:func:`with_bins` turns these into rows of ``K``. Code that counts rows must then use :func:`weights`; a request that
+:func:`with_bins` turns these into rows of ``K``. Code that counts rows must then use :func:`get_weights`; a request that
 was recorded by itself has the weight 1.
 """
 
@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import row_count
+from feitian_sim.kernel.measures.columns import count_rows
 from feitian_sim.kernel.measures.metric import Column, Floats, Tables
 
 BIN_SUFFIX = "_bin"
@@ -43,19 +43,19 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
     return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
 
 
-def weights(columns: Mapping[str, Column]) -> Column:
+def get_weights(columns: Mapping[str, Column]) -> Column:
     """Return the number of requests that each row stands for, as a read-only array of integers."""
     if "weight" in columns:
         return columns["weight"]
-    return np.broadcast_to(np.int64(1), row_count(columns))
+    return np.broadcast_to(np.int64(1), count_rows(columns))
 
 
 def request_count(columns: Mapping[str, Column]) -> int:
     """Return the number of requests that the rows stand for."""
-    return int(np.sum(weights(columns)))
+    return int(np.sum(get_weights(columns)))
 
 
-def extent_s(columns: Mapping[str, Column]) -> tuple[Floats, Floats]:
+def compute_extent_s(columns: Mapping[str, Column]) -> tuple[Floats, Floats]:
     """Return the earliest start and the latest end of the requests of each row, in seconds."""
     if "spread_s" not in columns:
         return columns["start_s"], columns["time_s"]

@@ -8,10 +8,10 @@ from typing import Protocol
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import among, peek, row_count, select
+from feitian_sim.kernel.measures.columns import count_rows, is_among, peek, select
 from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
-from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.kernel.measures.request_bins import extent_s, request_count, weights, with_bins
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, select_rows
+from feitian_sim.kernel.measures.request_bins import compute_extent_s, get_weights, request_count, with_bins
 from feitian_sim.kernel.measures.shortfall import mark_shortened
 from feitian_sim.kernel.measures.unfinished import Unfinished
 
@@ -27,7 +27,7 @@ def has_requests(kind: str, columns: Collection[str]) -> bool:
     return "start_s" in columns and ("load" in columns or "owner" in columns) and kind != Unfinished.kind
 
 
-def loads_of(columns: Mapping[str, Column]) -> Column:
+def read_load_names(columns: Mapping[str, Column]) -> Column:
     """Return each request's workload name: its ``load``, or its ``owner`` prefix (``pages`` for ``pages-7``)."""
     if "load" in columns:
         return peek(columns, "load")
@@ -81,25 +81,25 @@ def request_latencies(
         columns = tables.columns(name)
         if name != Unfinished.kind or not columns or is_included is None:
             return columns
-        return select(columns, is_included(columns["start_s"], np.full(row_count(columns), tables.duration_s)))
+        return select(columns, is_included(columns["start_s"], np.full(count_rows(columns), tables.duration_s)))
 
-    ended = include(tables.settled(kind) if ended is None else ended)
-    done = failed = chosen = rows(ended, **values)
+    ended = include(tables.select_after_warmup(kind) if ended is None else ended)
+    done = failed = chosen = select_rows(ended, **values)
     if "ok" in chosen:
-        done, failed = rows(chosen, ok=True), rows(chosen, ok=False)
+        done, failed = select_rows(chosen, ok=True), select_rows(chosen, ok=False)
     elif chosen:
         codes = [code for code in dict.fromkeys(peek(chosen, "error")) if code != "" and is_failure(code)]
-        done, failed = rows(chosen, error=""), select(chosen, among(peek(chosen, "error"), codes))
-    took_s = done["time_s"] - done["start_s"] if row_count(chosen) else None
-    found = Tables(read_included, duration_s=tables.duration_s).durations(took_s, kind, *what)
+        done, failed = select_rows(chosen, error=""), select(chosen, is_among(peek(chosen, "error"), codes))
+    took_s = done["time_s"] - done["start_s"] if count_rows(chosen) else None
+    found = Tables(read_included, duration_s=tables.duration_s).collect_durations(took_s, kind, *what)
     if found is None or took_s is None:
         return found
-    found = found.repeat(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
+    found = found.repeat(get_weights(done)).with_failures(failed["time_s"] - failed["start_s"], get_weights(failed))
     dropped = include(collect_in_flight_drops(tables))
     dropped = select_within(dropped, np.array([[tables.warmup_s, np.inf]]))
     for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(kind, ended) else ():
-        selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
-        if selected and (count := round(request_count(rows(dropped, load=load)) * selected / whole)):
+        selected, whole = (request_count(select(part, read_load_names(part) == load)) for part in (chosen, ended))
+        if selected and (count := round(request_count(select_rows(dropped, load=load)) * selected / whole)):
             found = found.with_failures(np.zeros(1), np.array([count]))
     return mark_shortened(found, tables, done["time_s"])
 
@@ -109,7 +109,7 @@ def collect_in_flight_drops(tables: Tables) -> Mapping[str, Column]:
     if not (dropped := collect_dropped_arrivals(tables)):
         return {}
     reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
-    return rows(dropped, reason=tuple(reasons))
+    return select_rows(dropped, reason=tuple(reasons))
 
 
 def load_of(owner: str) -> str:
@@ -144,30 +144,30 @@ def find_active_periods(
     if collect is not None and (requests := collect(whole_run)) is not None:
         names, start_s, end_s = requests.load, requests.start_s, requests.end_s
     elif has_requests(kind, ended := whole_run.columns(kind)):
-        names, (start_s, end_s) = loads_of(ended), extent_s(ended)
+        names, (start_s, end_s) = read_load_names(ended), compute_extent_s(ended)
     periods = []
     for load in map(str, filter(None, dict.fromkeys(loads if len(loads) else names))):
-        is_own = among(names, [load]) if len(names) else np.zeros(0, np.bool_)
-        open_s = rows(tables.columns("run.unfinished"), ends_as=kind, load=load).get("start_s", np.zeros(0))
+        is_own = is_among(names, [load]) if len(names) else np.zeros(0, np.bool_)
+        open_s = select_rows(tables.columns("run.unfinished"), ends_as=kind, load=load).get("start_s", np.zeros(0))
         is_complete = not len(open_s) and tables.count("run.load_complete", load=load)
         first_s = np.min(start_s, where=is_own, initial=np.min(open_s) if len(open_s) else tables.duration_s)
         last_s = np.max(end_s, where=is_own, initial=0.0) if is_complete else tables.duration_s
         periods.append((float(first_s), float(last_s)))
-    return _after_warmup(tables, periods) or find_load_periods(tables)
+    return _clip_to_after_warmup(tables, periods) or find_load_periods(tables)
 
 
 def find_load_periods(tables: Tables) -> list[Interval]:
     """Return the periods after the warm-up in which a load of any system was active; all of that time if none was."""
-    periods = zip(*(tables.column("run.load_period", name).tolist() for name in ("from_s", "until_s")), strict=True)
-    return _after_warmup(tables, periods) or [(tables.warmup_s, tables.duration_s)]
+    periods = zip(*(tables.read_column("run.load_period", name).tolist() for name in ("from_s", "until_s")), strict=True)
+    return _clip_to_after_warmup(tables, periods) or [(tables.warmup_s, tables.duration_s)]
 
 
-def _after_warmup(tables: Tables, periods: Iterable[Interval]) -> list[Interval]:
+def _clip_to_after_warmup(tables: Tables, periods: Iterable[Interval]) -> list[Interval]:
     settled = ((max(from_s, tables.warmup_s), until_s) for from_s, until_s in periods)
     return merge_intervals(period for period in settled if period[0] < period[1])
 
 
-def per_s_of(periods: Iterable[Interval], amount: float) -> float:
+def compute_per_period_s(periods: Iterable[Interval], amount: float) -> float:
     """Divide ``amount`` by the seconds of disjoint ``periods``."""
     return amount / max(1e-9, fsum(until_s - from_s for from_s, until_s in periods))
 
@@ -178,14 +178,17 @@ def sum_within(periods: Iterable[Interval], amounts: Column, from_s: Floats, unt
     return float(np.sum(amounts, where=is_within))
 
 
-def per_active_s(
+def compute_per_active_s(
     tables: Tables, kind: str, amount: float, collect: _Collector | None = None, loads: Collection[str] = ()
 ) -> float:
     """Divide ``amount`` by the seconds of :func:`find_active_periods`, so that idle time does not dilute a rate."""
-    return per_s_of(find_active_periods(tables, kind, collect, loads), amount)
+    return compute_per_period_s(find_active_periods(tables, kind, collect, loads), amount)
 
 
 def find_loads(tables: Tables, kind: str, ops: tuple[str, ...]) -> list[str]:
     """Return the loads with one of the operations ``ops`` after the warm-up, ended (facts of ``kind``) or not."""
-    parts = with_bins(tables).settled(kind, op=ops), rows(tables.columns("run.unfinished"), ends_as=kind, what=ops)
-    return [load for part in parts if part for load in dict.fromkeys(loads_of(part))]
+    parts = (
+        with_bins(tables).select_after_warmup(kind, op=ops),
+        select_rows(tables.columns("run.unfinished"), ends_as=kind, what=ops),
+    )
+    return [load for part in parts if part for load in dict.fromkeys(read_load_names(part))]

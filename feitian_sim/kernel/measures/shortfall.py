@@ -51,13 +51,13 @@ class ShortenedBacklog(Fact):
 
 def mark_shortened(latencies: Durations, tables: Tables, ends_s: Column) -> Durations:
     """Return the latencies of requests that ended at ``ends_s``, as lower bounds if one met a shortened backlog."""
-    from_s = tables.column(ShortenedBacklog.kind, "from_s")
+    from_s = tables.read_column(ShortenedBacklog.kind, "from_s")
     return replace(latencies, is_shortened=True) if len(from_s) and (ends_s > from_s[0]).any() else latencies
 
 
 def read_shortfalls(tables: Tables) -> tuple[Shortfall, ...]:
     """Return the shortfalls of a run."""
-    columns = (tables.column(Shortfall.kind, name).tolist() for name in Shortfall.field_names)
+    columns = (tables.read_column(Shortfall.kind, name).tolist() for name in Shortfall.field_names)
     return tuple(Shortfall(*row) for row in zip(*columns, strict=True))
 
 

@@ -28,6 +28,6 @@ class Stalled:
     reason: str
 
 
-def silent_since_s(tables: Tables) -> float:
+def compute_stall_cutoff_s(tables: Tables) -> float:
     """Return the cutoff time in seconds: unfinished work with no progress since then may be stalled."""
     return tables.duration_s - max(_MIN_S, _PART * tables.duration_s)

@@ -42,10 +42,11 @@ class _Table:
     def __init__(self, first: Fact) -> None:
         self.names = first.field_names
         self.values = type(first).values
-        self.places = {_column_name(name): place for place, name in enumerate(self.names)}
+        self.places = {_format_column_name(name): place for place, name in enumerate(self.names)}
         #: The first fact decides the type of each column, for all parts.
         self.dtypes: dict[str, type] = {"time_s": np.float64} | {
-            _column_name(name): _dtype(name, value) for name, value in zip(self.names, self.values(first), strict=True)
+            _format_column_name(name): _choose_dtype(name, value)
+            for name, value in zip(self.names, self.values(first), strict=True)
         }
         self.times: list[int] = []
         self.cells: list[Any] = []
@@ -66,7 +67,7 @@ class _Table:
         self.times, self.cells = [], []
         return columns
 
-    def pieces(self, name: str) -> Iterator[Column]:
+    def read_pieces(self, name: str) -> Iterator[Column]:
         """Yield a column piece by piece."""
         for part in self.parts:
             yield from _read_pieces(part, name) if isinstance(part, Path) else (part[name],)
@@ -77,7 +78,7 @@ class _Table:
 class FactTables:
     """Collects the facts of a simulation into columns: all, or those whose kind starts with a prefix in ``only``.
 
-    With ``keep_rows`` it never flushes, as :meth:`row` needs.
+    With ``keep_rows`` it never flushes, as :meth:`read_row` needs.
     """
 
     def __init__(self, bus: FactBus, *, only: tuple[str, ...] = ("",), keep_rows: bool = False) -> None:
@@ -126,28 +127,28 @@ class FactTables:
         with self._guard():
             parts.append(write_columns(_name_hidden_file(path), columns).rename(path))
 
-    def kinds(self) -> tuple[str, ...]:
+    def list_kinds(self) -> tuple[str, ...]:
         """Return the fact kinds seen so far, sorted."""
         return tuple(sorted(self._tables))
 
-    def column_names(self, kind: str) -> tuple[str, ...]:
+    def list_column_names(self, kind: str) -> tuple[str, ...]:
         """Return the column names of a fact kind that has occurred, without building the columns."""
         return tuple(self._tables[kind].dtypes)
 
-    def row(self, kind: str, number: int) -> dict[str, Any]:
+    def read_row(self, kind: str, number: int) -> dict[str, Any]:
         """Return the fields of the fact in row ``number`` of the table for ``kind``. Needs ``keep_rows``."""
         table = self._tables[kind]
         assert not table.parts, "flushed facts have lost their nanoseconds"
         first = range(len(table.times))[number] * len(table.names)
         return {name: table.cells[first + place] for place, name in enumerate(table.names)}
 
-    def columns(self, kind: str) -> Mapping[str, Column]:
+    def view_columns(self, kind: str) -> Mapping[str, Column]:
         """Return the columns of a fact kind so far, read on demand; empty if there was none. Times are seconds."""
         table = self._tables.get(kind)
         if table is None:
             return {}
         count = table.flushed + len(table.times)
-        return Columns(table.dtypes, lambda name: _join_pieces(table.pieces(name), count), count)
+        return Columns(table.dtypes, lambda name: _join_pieces(table.read_pieces(name), count), count)
 
     def compact(self) -> None:
         """Merge the files that the run has flushed, if any, so that its columns are faster to read."""
@@ -158,8 +159,8 @@ class FactTables:
     def write_parquet(self, folder: Path) -> list[Path]:
         """One zstd-compressed Parquet file per kind under ``folder``; returns their paths. Raises OSError."""
         folder.mkdir(parents=True, exist_ok=True)
-        paths = [folder / f"{kind}.parquet" for kind in self.kinds()]
-        for kind, path in zip(self.kinds(), paths, strict=True):
+        paths = [folder / f"{kind}.parquet" for kind in self.list_kinds()]
+        for kind, path in zip(self.list_kinds(), paths, strict=True):
             table = self._tables[kind]
             if table.parts == [path] and not table.times:
                 continue
@@ -321,11 +322,11 @@ def _from_arrow(array: Any) -> Column:
     return np.frombuffer(values, np.int64 if array.type == pa.int64() else np.float64, len(array))
 
 
-def _column_name(name: str) -> str:
+def _format_column_name(name: str) -> str:
     return f"{name[:-3]}_s" if name.endswith("_ns") else name
 
 
-def _dtype(name: str, value: object) -> type:
+def _choose_dtype(name: str, value: object) -> type:
     if name.endswith("_ns"):
         # Not int64, which ends at 292 years.
         return np.float64

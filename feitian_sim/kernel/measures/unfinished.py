@@ -96,7 +96,7 @@ class UnfinishedWork:
         finally:
             self.end(number)
 
-    def facts(self) -> Iterator[Unfinished]:
+    def list_facts(self) -> Iterator[Unfinished]:
         """Yield an :class:`Unfinished` fact for each operation still in progress."""
         for ends_as, what, load, start_ns, target in self._open.values():
             yield Unfinished(ends_as, what, load, start_ns, 1, target)

@@ -15,8 +15,8 @@ from difflib import get_close_matches
 from pathlib import Path
 
 from feitian_sim.kernel.errors import MissingDataError, ScenarioError, UntrustedError
-from feitian_sim.kernel.settings.datasets import where_to_get
-from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
+from feitian_sim.kernel.settings.datasets import describe_data_source
+from feitian_sim.trust import NEEDS_TRUST, Trust, get_trust_level
 
 #: UTF-8. Spreadsheets write a byte order mark before the first column's name; this encoding drops it.
 _ENCODING = "utf-8-sig"
@@ -31,7 +31,7 @@ def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], 
     or a symbolic link that leads out of the folders.
     """
     folders = [*([base_dir] if base_dir is not None else []), *data_dirs]
-    is_confined, escapes = trust_level() is Trust.NONE, False
+    is_confined, escapes = get_trust_level() is Trust.NONE, False
     for folder in folders:
         name_there = copy_name(name) if base_dir is not None and folder == base_dir / INPUTS else name
         path = folder / name_there
@@ -44,7 +44,7 @@ def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], 
     checked = ", ".join(str(folder) for folder in folders) or "nowhere: no folder was given"
     about = f". {what_it_is}" if what_it_is else ""
     option = "" if is_confined else "--data DIR or "
-    source = f". It is not shipped. {origin}" if (origin := where_to_get(name)) else ""
+    source = f". It is not shipped. {origin}" if (origin := describe_data_source(name)) else ""
     raise MissingDataError(
         f"data file {name} was not found (looked in {checked}){about}. "
         f"Say where it is with {option}the environment variable FEITIAN_DATA{source}"
@@ -106,12 +106,12 @@ def check_columns(path: Path, line: int, header: Sequence[str], needed: Iterable
     missing = [name for name in dict.fromkeys(needed) if name not in header]
     if missing:
         named = ", ".join(map(repr, missing))
-        near = [f"{found!r} for {name!r}" for name in missing if (found := _nearest(name, header))]
+        near = [f"{found!r} for {name!r}" for name in missing if (found := _find_closest_column(name, header))]
         hint = f"; did you mean {', '.join(near)}?" if near else ""
         raise ScenarioError(f"{path}:{line}: there is no column {named} (columns: {', '.join(header)}){hint}{remedy}")
 
 
-def _nearest(name: str, header: Sequence[str]) -> str | None:
-    plain = {column.casefold().replace(" ", "_"): column for column in header}
-    near = get_close_matches(name.casefold().replace(" ", "_"), plain, n=1)
-    return plain[near[0]] if near else None
+def _find_closest_column(name: str, header: Sequence[str]) -> str | None:
+    by_normalized = {column.casefold().replace(" ", "_"): column for column in header}
+    matches = get_close_matches(name.casefold().replace(" ", "_"), by_normalized, n=1)
+    return by_normalized[matches[0]] if matches else None

@@ -30,7 +30,7 @@ def datasets() -> Mapping[str, Dataset]:
     return {name: Dataset(**fields) for name, fields in manifest.items()}
 
 
-def where_to_get(file: str) -> str:
+def describe_data_source(file: str) -> str:
     """Return sentences with the source, licence and preparation of a data file; empty if the manifest lacks it."""
     for dataset in datasets().values():
         if file in dataset.sha256:

@@ -1,8 +1,8 @@
 """Deferred validation: pydantic builds the validator of a part of a scenario only when a scenario has that part.
 
 There are about a hundred kinds of faults and loads, and a dozen subsystems. A scenario names a few of them. Building the
-validators of all took half a second of every process. With :func:`placeholder`, a part's model is not even imported until
-it is needed.
+validators of all took half a second of every process. With :func:`create_placeholder`, a part's model is not even
+imported until it is needed.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class _Placeholder(type):
         return cls.find()
 
 
-def placeholder(find: Callable[[], type[BaseModel]], kind: str = "") -> Any:
+def create_placeholder(find: Callable[[], type[BaseModel]], kind: str = "") -> Any:
     """Return a type that stands for the model ``find()`` in a :class:`Deferred` union, in which its tag is ``kind``.
 
     Like a ``type`` alias of Python 3.12, it is evaluated only when its ``__value__`` is read.
@@ -47,7 +47,7 @@ class Deferred:
         models = get_args(source)
         if NoneType in models:
             return core_schema.nullable_schema(_on_use(models[0]), metadata={"deferred": source})
-        choices = {kind: _on_use(model) for model in models for kind in _kinds(model)}
+        choices = {kind: _on_use(model) for model in models for kind in _list_kinds(model)}
         metadata = {"deferred": source}
         union = core_schema.tagged_union_schema(choices, "kind", from_attributes=True, metadata=metadata)
         if self._custom is None:
@@ -75,7 +75,7 @@ def _resolve_model(model: Any) -> Any:
     return model.__value__ if isinstance(model, _Placeholder) else model
 
 
-def _kinds(model: Any) -> tuple[str, ...]:
+def _list_kinds(model: Any) -> tuple[str, ...]:
     return (model.kind,) if isinstance(model, _Placeholder) else get_args(model.model_fields["kind"].annotation)
 
 

@@ -37,7 +37,7 @@ class StrictModel(BaseModel):
 
 
 class WithOwnPolicy(StrictModel):
-    """A section, anywhere in a scenario, whose key ``policy`` may name a user's subclass of :meth:`policy_base`."""
+    """A section, anywhere in a scenario, whose key ``policy`` may name a user's subclass of :meth:`get_policy_base`."""
 
     policy: str | dict[str, Any] | None = Field(
         default=None,
@@ -48,16 +48,16 @@ class WithOwnPolicy(StrictModel):
 
     @staticmethod
     @abstractmethod
-    def policy_base() -> type[Any]:
+    def get_policy_base() -> type[Any]:
         """The class that a user's policy extends."""
 
     def bind(self, create: Callable[[], Any]) -> Self:
-        """A copy whose :meth:`own_policy` calls ``create``. A run binds each section to the class that it has loaded."""
+        """A copy whose :meth:`create_own_policy` calls ``create``. A run binds each section to its loaded class."""
         bound = self.model_copy()
         bound._create = create
         return bound
 
-    def own_policy(self) -> Any:
+    def create_own_policy(self) -> Any:
         """A new object of the user's class, or None if the section names none."""
         if self.policy is None:
             return None
@@ -65,7 +65,7 @@ class WithOwnPolicy(StrictModel):
         return self._create()
 
     @model_validator(mode="after")
-    def _names_a_class(self) -> Self:
+    def _check_policy_class(self) -> Self:
         kind = self.policy.get("kind") if isinstance(self.policy, dict) else self.policy
         if self.policy is not None and ".py:" not in str(kind):
             raise ValueError(f"policy names your own class, as file.py:Class or {{kind: file.py:Class}}; found {kind!r}")
@@ -88,7 +88,7 @@ class FileOrKeys(StrictModel):
         return () if getattr(self, "file", None) is None else self.file_replaces
 
     @model_validator(mode="after")
-    def _file_or_keys(self) -> Self:
+    def _check_file_or_keys(self) -> Self:
         changed = [key for key in self.unused_keys if getattr(self, key) != parse_default(type(self), key)]
         if changed:
             raise ValueError(f"file gives {self.file_gives}: leave {', '.join(changed)} out")
@@ -119,7 +119,7 @@ def keep_defaults(create_default: Callable[[], BaseModel]) -> BeforeValidator:
     return BeforeValidator(complete)
 
 
-def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:
+def build_policy(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:
     """Build a policy from an id in ``table`` or a ``{kind: id, ...options}`` mapping; pass objects through.
 
     ``what``: the kind of policy, for error messages. Raises ValueError for an id that is not in the table, and pydantic's
@@ -137,7 +137,7 @@ def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, typ
     return table[kind].model_validate(dict(value))
 
 
-def written(quantity: str) -> Any:
+def mark_as_text(quantity: str) -> Any:
     """Mark a field default as scenario text, such as ``"1ms"``, which pydantic parses like any other value."""
     return quantity
 
@@ -155,7 +155,7 @@ def _build_reader(parse: Callable[[str], Any], what: str, example: str) -> Calla
     return read
 
 
-def _schema(what: str, examples: list[str]) -> WithJsonSchema:
+def _build_string_schema(what: str, examples: list[str]) -> WithJsonSchema:
     return WithJsonSchema({"type": "string", "description": what, "examples": examples})
 
 
@@ -164,28 +164,28 @@ Duration = Annotated[
     int,
     BeforeValidator(_build_reader(units.parse_duration, "time", "10s")),
     PlainSerializer(units.format_duration, return_type=str),
-    _schema("a time with a unit (ns, us, ms, s, m, h, d, week, year)", ["10s", "1h30m"]),
+    _build_string_schema("a time with a unit (ns, us, ms, s, m, h, d, week, year)", ["10s", "1h30m"]),
 ]
 #: Bytes, written ``64MiB``, ``1TB``.
 Size = Annotated[
     int,
     BeforeValidator(_build_reader(units.parse_size, "size", "64MiB")),
     PlainSerializer(units.format_size, return_type=str),
-    _schema("a size with a unit (B, kB, MB, GB, TB, PB, KiB, MiB, GiB, TiB, PiB)", ["64MiB", "1TB"]),
+    _build_string_schema("a size with a unit (B, kB, MB, GB, TB, PB, KiB, MiB, GiB, TiB, PiB)", ["64MiB", "1TB"]),
 ]
 #: Bits per second, written ``10Gbit/s``, ``100MB/s``.
 Bandwidth = Annotated[
     int,
     BeforeValidator(_build_reader(units.parse_bandwidth, "bandwidth", "100MB/s")),
     PlainSerializer(units.format_bandwidth, return_type=str),
-    _schema("a bandwidth with a unit (bit/s, Mbit/s, Gbit/s, MB/s, MiB/s)", ["10Gbit/s", "100MB/s"]),
+    _build_string_schema("a bandwidth with a unit (bit/s, Mbit/s, Gbit/s, MB/s, MiB/s)", ["10Gbit/s", "100MB/s"]),
 ]
 #: Events per second, written ``2/s``, ``4%/year``.
 Frequency = Annotated[
     float,
     BeforeValidator(_build_reader(units.parse_frequency, "rate", "2/s")),
     PlainSerializer(units.format_frequency, return_type=str),
-    _schema("how often, per time", ["2/s", "4%/year"]),
+    _build_string_schema("how often, per time", ["2/s", "4%/year"]),
 ]
 
 
@@ -216,9 +216,9 @@ def _as_names(value: Any) -> Any:
     return (value,) if isinstance(value, str) else value
 
 
-def _shortest_names(names: tuple[str, ...]) -> Any:
+def _serialize_names(names: tuple[str, ...]) -> Any:
     return names[0] if len(names) == 1 else list(names)
 
 
 #: One name or a list of names; ``*`` and ``?`` match as in file names.
-Names = Annotated[tuple[str, ...], BeforeValidator(_as_names), PlainSerializer(_shortest_names), Field(min_length=1)]
+Names = Annotated[tuple[str, ...], BeforeValidator(_as_names), PlainSerializer(_serialize_names), Field(min_length=1)]

@@ -46,11 +46,13 @@ class CauseChains:
         self._causes = causes
         self._loads = loads
         calls = causes.calls
-        self._callers, self._sent, self._ended = (_column(steps) for steps in (calls.callers, calls.sent, calls.ended))
+        self._callers, self._sent, self._ended = (
+            _view_as_column(steps) for steps in (calls.callers, calls.sent, calls.ended)
+        )
         # The calls by the step of their answer and by that of their arrival, for bisection.
-        self._by_answer, self._by_arrival = _sort_steps(self._ended), _sort_steps(_column(calls.arrived))
+        self._by_answer, self._by_arrival = _sort_steps(self._ended), _sort_steps(_view_as_column(calls.arrived))
 
-    def back_from(self, step: int, start_ns: int | None = None) -> Iterator[Step]:
+    def trace_back(self, step: int, start_ns: int | None = None) -> Iterator[Step]:
         """Yield the events from ``step`` back to its root cause. ``start_ns``: start of the period to explain."""
         now_ns = self._causes.times[step]
         # Without a start time, no wait counts as long.
@@ -58,13 +60,13 @@ class CauseChains:
         seen: dict[int, None] = {}
         while step not in seen:
             seen[step] = None
-            found = self._causes[step]
-            yield found
-            if self.is_root(found):
+            current = self._causes[step]
+            yield current
+            if self.is_root(current):
                 return
-            step = self._find_previous(found, span)
+            step = self._find_previous(current, span)
 
-    def last_call_of(self, label: Label, started_ns: int) -> int:
+    def find_last_call(self, label: Label, started_ns: int) -> int:
         """Return the trace step at which an unfinished operation's last RPC ended, or was sent if still pending.
 
         The operation is identified by its label and its start time. Returns 0 if it made no RPC.
@@ -74,17 +76,17 @@ class CauseChains:
         while first < len(causes) and causes.times[first] == started_ns and causes[first].label != label:
             first += 1
         # Mark the steps of the operation: a step is marked if its predecessor in the same work is.
-        own = bytearray(len(causes) - first)
-        own[:1] = b"\1"
+        is_own = bytearray(len(causes) - first)
+        is_own[:1] = b"\1"
         for step in range(first + 1, len(causes)):
             before = self._find_previous_in_work(step)
             if before >= first:
-                own[step - first] = own[before - first]
+                is_own[step - first] = is_own[before - first]
         sent = self._sent[self._sent >= first]
-        mine = [step for step in sent.tolist() if own[step - first]]
-        if not mine:
+        own_sends = [step for step in sent.tolist() if is_own[step - first]]
+        if not own_sends:
             return START
-        call = int(np.flatnonzero(self._sent == mine[-1])[-1])
+        call = int(np.flatnonzero(self._sent == own_sends[-1])[-1])
         return calls.ended[call] or calls.sent[call]
 
     def is_root(self, step: Step) -> bool:
@@ -154,7 +156,7 @@ class _Span(NamedTuple):
     long_ns: int
 
 
-def _column(values: object) -> _Column:
+def _view_as_column(values: object) -> _Column:
     return np.frombuffer(values, dtype=np.int32)  # type: ignore[call-overload, no-any-return]
 
 

@@ -34,7 +34,7 @@ from feitian_sim.kernel.measures.unfinished import UnfinishedWork
 from feitian_sim.kernel.owner import Owner
 from feitian_sim.kernel.simulation import Simulation
 from feitian_sim.kernel.timer import Timer
-from feitian_sim.kernel.tracing.event_names import find_waiter, function_name, name_of_owner
+from feitian_sim.kernel.tracing.event_names import find_waiter, format_function_name, name_of_owner
 
 #: What a step is: its sort and the names that belong to it.
 Label = tuple[str, ...]
@@ -140,10 +140,12 @@ class CausalSimulation(Simulation):
         """See :class:`Simulation`."""
         super().call_later(delay_ns, self._call, self.cause, callback, args)
 
-    def timer(self, delay_ns: int, callback: Callable[..., object], *args: Any, owner: Owner | None = None) -> Timer:
+    def start_timer(
+        self, delay_ns: int, callback: Callable[..., object], *args: Any, owner: Owner | None = None
+    ) -> Timer:
         """See :class:`Simulation`."""
         due_ns = self.now + int(delay_ns)
-        return super().timer(delay_ns, self._fire, due_ns, self.cause, callback, args, owner=owner)
+        return super().start_timer(delay_ns, self._fire, due_ns, self.cause, callback, args, owner=owner)
 
     def schedule(self, event: Event | Timer, priority: EventPriority = NORMAL, delay: float = 0) -> None:
         """See :class:`Simulation`."""
@@ -176,11 +178,11 @@ class CausalSimulation(Simulation):
         self._call(cause if self.now == due_ns else self.cause, callback, args)
 
     def _happen(self, cause: int, callbacks: list[Any], event: Event) -> None:
-        self.cause = self.causes.add(self.now, cause, _event_label(callbacks, event))
+        self.cause = self.causes.add(self.now, cause, _build_event_label(callbacks, event))
 
     # Causes declared by models
 
-    def continuation(self, callback: C) -> C:
+    def wrap_continuation(self, callback: C) -> C:
         """See :class:`Simulation`."""
         return cast(C, partial(self._advance, self.cause, False, callback))
 
@@ -206,7 +208,7 @@ class CausalSimulation(Simulation):
         result: R = self._advance(started[0], True, callback, *args)
         return result
 
-    def starts(self, state: str | int, text: str = "") -> None:
+    def note_condition_start(self, state: str | int, text: str = "") -> None:
         """See :class:`Simulation`."""
         self._states[state] = self.cause, text or str(state)
 
@@ -218,7 +220,7 @@ class CausalSimulation(Simulation):
         self.cause = self.causes.add(self.now, started[0], (STATE, started[1]), self.cause)
         return True
 
-    def needs(self, state: str) -> None:
+    def note_prerequisite(self, state: str) -> None:
         """See :class:`Simulation`."""
         started = self._states.get(state)
         if started is not None and started[0] != START:
@@ -266,22 +268,22 @@ def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
         elif getattr(handler, "__func__", None) is CausalSimulation._advance:
             _, _, handler, *rest = args
             args = tuple(rest)
-        elif args and hasattr(args[0], "event_carried"):
-            owner, handler, args = args[0].event_carried()
+        elif args and hasattr(args[0], "get_carried_event"):
+            owner, handler, args = args[0].get_carried_event()
             sort = WORK
         else:
             break
     # The payload is the first argument, or the last if other arguments were bound before.
     for carried in args[:1] + args[-1:]:
-        if hasattr(carried, "cause_label"):
-            label: Label = carried.cause_label()
+        if hasattr(carried, "build_cause_label"):
+            label: Label = carried.build_cause_label()
             return label
     if not owner and isinstance(handler, MethodType):
         owner = name_of_owner(handler.__self__)
-    return (sort, function_name(handler), owner)
+    return (sort, format_function_name(handler), owner)
 
 
-def _event_label(callbacks: list[Any], event: Event) -> Label:
+def _build_event_label(callbacks: list[Any], event: Event) -> Label:
     """Return a label for the process that waits for an event, directly or through conditions."""
     waiter = find_waiter(callbacks)
     return _process_label(waiter) if isinstance(waiter, simpy.Process) else (EVENT, type(event).__name__)

@@ -2,7 +2,7 @@
 
 An entry of the queue seldom names its subject directly: a message's entry calls the network, a job's the disk, and an
 owner's call goes through :class:`Owner`. Each such wrapper is opened. A class that wraps other handlers has a method
-``event_carried``, which returns the owner's name, the handler and its arguments. A SimPy event is named after the
+``get_carried_event``, which returns the owner's name, the handler and its arguments. A SimPy event is named after the
 process that waits for it, also through conditions; its line is the one where the innermost generator waits. Names hold
 nothing of the machine: no address, no folder.
 """
@@ -38,13 +38,13 @@ class EventName(NamedTuple):
     source: str
 
 
-def event_name(what: Any, args: tuple[Any, ...] | None) -> EventName:
+def build_event_name(what: Any, args: tuple[Any, ...] | None) -> EventName:
     """The name of an entry of the queue: a callback with arguments, a timer or a SimPy event."""
     if args is not None:
         return _call_name("", what, args)
     if what.__class__ is Timer:
         return _call_name("" if what.owner is None else what.owner.name, what.callback, what.args)
-    return _simpy_name(what)
+    return _build_simpy_name(what)
 
 
 def _call_name(owner: str, handler: Any, args: tuple[Any, ...]) -> EventName:
@@ -55,18 +55,18 @@ def _call_name(owner: str, handler: Any, args: tuple[Any, ...]) -> EventName:
         elif getattr(handler, "__func__", None) is Owner.run:
             owner, (handler, *rest) = handler.__self__.name, args
             args = tuple(rest)
-        elif args and hasattr(args[0], "event_carried"):
+        elif args and hasattr(args[0], "get_carried_event"):
             via = via or f" via {handler.__qualname__}"
-            owner, handler, args = args[0].event_carried()
+            owner, handler, args = args[0].get_carried_event()
         else:
             break
-    name, source = _function(handler)
+    name, source = _identify_function(handler)
     if not owner and isinstance(handler, MethodType):
         owner = name_of_owner(handler.__self__)
-    return EventName(owner, name + via, _details(args), source)
+    return EventName(owner, name + via, _format_arguments(args), source)
 
 
-def _simpy_name(event: Event) -> EventName:
+def _build_simpy_name(event: Event) -> EventName:
     kind = type(event).__name__
     waiting = find_waiter(event.callbacks)
     if isinstance(waiting, simpy.Process):
@@ -116,7 +116,7 @@ def _process_name(process: simpy.Process) -> EventName:
     given = [name for name in code.co_varnames[: code.co_argcount] if name in known and name != "self"]
     owner = owner or ("self" in known and name_of_owner(known["self"])) or ""
     module = frame.f_globals.get("__name__", "")
-    detail = _details(known[name] for name in given)
+    detail = _format_arguments(known[name] for name in given)
     innermost = generator
     while getattr(innermost.gi_yieldfrom, "gi_frame", None) is not None:
         innermost = innermost.gi_yieldfrom
@@ -128,21 +128,21 @@ def _process_name(process: simpy.Process) -> EventName:
 _functions: dict[Any, tuple[str, str]] = {}
 
 
-def function_name(handler: Any) -> str:
+def format_function_name(handler: Any) -> str:
     """Qualified name of a function with its module."""
-    return _function(handler)[0]
+    return _identify_function(handler)[0]
 
 
-def _function(handler: Any) -> tuple[str, str]:
+def _identify_function(handler: Any) -> tuple[str, str]:
     """Qualified name of a function with its module, and its source line."""
     method: Any = getattr(handler, "__func__", None)
     # Do not cache functions that are created for each call: they would fill the table.
     if method is None or "<locals>" in getattr(method, "__qualname__", "<locals>"):
         return _lookup_result(handler if method is None else method)
-    found = _functions.get(method)
-    if found is None:
-        found = _functions[method] = _lookup_result(method)
-    return found
+    identity = _functions.get(method)
+    if identity is None:
+        identity = _functions[method] = _lookup_result(method)
+    return identity
 
 
 def _lookup_result(function: Any) -> tuple[str, str]:
@@ -171,22 +171,22 @@ def name_of_owner(thing: Any) -> str:
     if isinstance(thing, type):
         return ""
     for attribute in _OWNERS:
-        owner = _value(thing, attribute)
-        name = _value(owner, "name")
+        owner = _read_attribute(thing, attribute)
+        name = _read_attribute(owner, "name")
         if type(name) is str:
             return name
-    return _own_name(thing)
+    return _find_own_name(thing)
 
 
-def _own_name(thing: Any) -> str:
+def _find_own_name(thing: Any) -> str:
     for attribute in _NAMES:
-        name = _value(thing, attribute)
+        name = _read_attribute(thing, attribute)
         if type(name) is str:
             return name
     return ""
 
 
-def _details(values: Iterable[Any]) -> str:
+def _format_arguments(values: Iterable[Any]) -> str:
     # On one line, without line separators.
     text = ", ".join(map(_format_argument, values))
     return text if text.isprintable() else "".join(each if each.isprintable() else " " for each in text)
@@ -203,10 +203,10 @@ def _format_argument(value: Any) -> str:
     kind = type(value).__name__
     if hasattr(value, "__qualname__"):
         return str(value.__qualname__)
-    message = _value(value, "message")
+    message = _read_attribute(value, "message")
     if message is not None and not isinstance(message, str):
-        kind = f"{kind} of {_content(message)}"
-    name = _own_name(value)
+        kind = f"{kind} of {_format_message(message)}"
+    name = _find_own_name(value)
     return f"{kind} {name[:_MAX_TEXT]}" if name else kind
 
 
@@ -214,7 +214,7 @@ def _format_argument(value: Any) -> str:
 _fields: dict[type, tuple[str, ...]] = {}
 
 
-def _content(message: Any) -> str:
+def _format_message(message: Any) -> str:
     """Format a message as its class name and its scalar field values."""
     kind = type(message)
     names = _fields.get(kind)
@@ -224,7 +224,7 @@ def _content(message: Any) -> str:
     return f"{kind.__name__}({', '.join(values)[:_MAX_CONTENT]})" if values else kind.__name__
 
 
-def _value(thing: Any, attribute: str) -> Any:
+def _read_attribute(thing: Any, attribute: str) -> Any:
     try:
         return getattr(thing, attribute, None)
     except Exception:

@@ -19,9 +19,9 @@ from zlib import compress, decompress
 import simpy
 from simpy.events import Event
 
-from feitian_sim.kernel.facts import Fact, fact_line
+from feitian_sim.kernel.facts import Fact, format_fact_line
 from feitian_sim.kernel.timer import Timer
-from feitian_sim.kernel.tracing.event_names import EventName, event_name
+from feitian_sim.kernel.tracing.event_names import EventName, build_event_name
 
 if TYPE_CHECKING:
     from feitian_sim.kernel.simulation import Simulation
@@ -73,7 +73,7 @@ class EventHash:
     def note(self, what: Any, args: tuple[Any, ...] | None) -> None:
         """Add an event."""
         handler = what.callback if what.__class__ is Timer else what
-        self._lines.append(f"{self._now()} {_handler_name(handler)}")
+        self._lines.append(f"{self._now()} {_format_handler_name(handler)}")
         if len(self._lines) >= _HASH_BATCH:
             self._flush()
 
@@ -125,7 +125,7 @@ class EventRecorder:
         number, now_ns = self.count, self._now()
         if number and not number % self.every:
             self._check()
-        name = event_name(what, args)
+        name = build_event_name(what, args)
         self._chained.append(f"{now_ns} {name.owner} {name.handler} {name.detail}")
         self.count = number + 1
         if self.first <= number < self._until:
@@ -152,22 +152,22 @@ class EventRecorder:
         """Every distinct (owner, handler, source) among the recorded events, which refer to them by index."""
         return list(self._names)
 
-    def columns(self) -> tuple[array[int], array[int]]:
+    def get_columns(self) -> tuple[array[int], array[int]]:
         """Return two arrays for the recorded events: their times, and their indices into :attr:`names`."""
         return self._times, self._numbers_of_names
 
-    def details(self) -> Iterator[str]:
+    def list_details(self) -> Iterator[str]:
         """Yield the formatted arguments of each recorded event, in order."""
         for block in self._packed:
             yield from decompress(block).decode().split(_BETWEEN)
         yield from self._details
 
-    def lines(self) -> Iterator[EventLine]:
+    def list_lines(self) -> Iterator[EventLine]:
         """Yield the recorded events, those numbered from ``first`` up to ``end``."""
         names = self.names
-        rows = zip(self._times, self._numbers_of_names, self.details(), strict=True)
-        for place, (time_ns, which, detail) in enumerate(rows):
-            owner, handler, source = names[which]
+        rows = zip(self._times, self._numbers_of_names, self.list_details(), strict=True)
+        for place, (time_ns, name_index, detail) in enumerate(rows):
+            owner, handler, source = names[name_index]
             yield EventLine(self.first + place, time_ns, EventName(owner, handler, detail, source))
 
     def _pack(self) -> None:
@@ -176,7 +176,7 @@ class EventRecorder:
 
     def _take(self, time_ns: int, item: Fact) -> None:
         if item.canonical:
-            line = fact_line(item)
+            line = format_fact_line(item)
             self.facts.append(FactLine(self.count - 1, time_ns, line))
             self._chained.append(line)
 
@@ -188,7 +188,7 @@ class EventRecorder:
         self.checkpoints.append(Checkpoint(self.count, self._now(), self._hash.hexdigest()))
 
 
-def _handler_name(handler: Any) -> str:
+def _format_handler_name(handler: Any) -> str:
     if not isinstance(handler, Event):
         return getattr(handler, "__qualname__", type(handler).__name__)
     for callback in handler.callbacks or ():

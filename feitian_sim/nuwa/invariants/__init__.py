@@ -29,7 +29,7 @@ from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, Reads
 from feitian_sim.nuwa.invariants.service_discovery import DeadServersAreUnlisted, FoundAgain
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Nuwa."""
     tree = TreeIsAsCommanded()
     safety: list[Invariant] = [

@@ -356,7 +356,7 @@ class FencedExclusion(Invariant):
                 now_ns, f"{fact.owner} holds {fact.path} under token {fact.token}, not above {before} of {holder}"
             )
         self._offices[fact.path] = (fact.token, fact.owner)
-        first = self._model.first_candidate(fact.path)
+        first = self._model.find_first_candidate(fact.path)
         if not first:
             return
         # A token holds the log slot that created the candidate's file, above 34 bits of its sequence number.

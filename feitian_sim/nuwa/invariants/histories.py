@@ -21,7 +21,7 @@ class TreeNode(Deterministic):
 
     reads = frozenset({"get", "stat", "exists"})
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """Return the initial state, None: the node does not exist."""
         return None
 

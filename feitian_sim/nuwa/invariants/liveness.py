@@ -70,7 +70,7 @@ class OneLeaderStays(BoundedLiveness):
             return
         # One election may still follow from earlier faults, and a second one from the first.
         elections = self._elections[fact.group] = self._elections.get(fact.group, 0) + 1
-        if elections > _ELECTIONS and not self._recoverable.rejection_reason():
+        if elections > _ELECTIONS and not self._recoverable.explain_rejection():
             late_s = (now_ns - self._from_ns) / 1e9
             self.violate(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
 
@@ -115,7 +115,7 @@ class SilentSessionsEnd(BoundedLiveness):
             if due_ns > now_ns:
                 continue
             self.evaluated += 1
-            if not self._recoverable.rejection_reason():
+            if not self._recoverable.explain_rejection():
                 self.violate(
                     now_ns, f"session {session} is still open {(now_ns - lost_ns) / 1e9:.1f} s after its client was gone"
                 )
@@ -223,7 +223,7 @@ class NoticesArrive(BoundedLiveness):
         """Check that no watch notification is overdue."""
         for watch, since, changed in self._find_outstanding():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
-            if due_ns <= now_ns and not self._recoverable.rejection_reason():
+            if due_ns <= now_ns and not self._recoverable.explain_rejection():
                 text = f"watch {watch.number} of {watch.owner} never reported that {watch.path} changed in slot {changed}"
                 self.violate(now_ns, f"{text}, after slot {since}")
 
@@ -262,7 +262,7 @@ class LocksAreGranted(BoundedLiveness):
     def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         for lock, (before, _) in self._first.items():
             if before not in self._model.nodes:
-                self._first[lock] = self._model.first_candidate(lock), now_ns
+                self._first[lock] = self._model.find_first_candidate(lock), now_ns
 
     @on("nuwa.elected")
     def _on_elected(self, now_ns: int, fact: facts.Elected) -> None:
@@ -292,7 +292,7 @@ class LocksAreGranted(BoundedLiveness):
     def at_end(self, now_ns: int) -> None:
         """Check that no lock has been blocked for longer than the bound."""
         for path, since_ns in self._find_blocked():
-            if max(since_ns, self._healed_ns) + self._bound_ns <= now_ns and not self._recoverable.rejection_reason():
+            if max(since_ns, self._healed_ns) + self._bound_ns <= now_ns and not self._recoverable.explain_rejection():
                 self.violate(
                     now_ns, f"{path} has blocked its lock for {(now_ns - since_ns) / 1e9:.1f} s without holding it"
                 )

@@ -46,7 +46,7 @@ class ChangesOfMembersEnd(BoundedLiveness):
 
     def at_end(self, now_ns: int) -> None:
         """Check that the membership change in progress, if any, is not overdue."""
-        if self._open is None or self._recoverable.rejection_reason():
+        if self._open is None or self._recoverable.explain_rejection():
             return
         started_ns, change = self._open
         waited_ns = now_ns - max(started_ns, self._healed_ns)

@@ -100,7 +100,7 @@ class DeadServersAreUnlisted(_Names):
             for address in addresses:
                 server = self._servers.get((service, address))
                 self.evaluated += 1
-                if server is None or server.ended_ns < 0 or self._recoverable.rejection_reason():
+                if server is None or server.ended_ns < 0 or self._recoverable.explain_rejection():
                     continue
                 due_ns = max(server.ended_ns, self._healed_ns) + self._bound_ns
                 if due_ns <= now_ns:
@@ -149,7 +149,7 @@ class FoundAgain(_Names):
         if not all(self._in_core(address) for (of, address) in self._servers if of == service):
             return
         self.evaluated += 1
-        if fact.error and not self._recoverable.rejection_reason():
+        if fact.error and not self._recoverable.explain_rejection():
             self.violate(now_ns, f"a call of {fact.server}, started in a healthy core, ended as {fact.error}")
 
     # Calls are spread over the servers
@@ -196,7 +196,7 @@ class FoundAgain(_Names):
             if known != service or machine not in self._core:
                 continue
             self.evaluated += 1
-            if address not in addresses and not self._recoverable.rejection_reason():
+            if address not in addresses and not self._recoverable.explain_rejection():
                 lived_s = (now_ns - server.since_ns) / 1e9
                 self.violate(
                     now_ns, f"{machine} does not list {address} under {service}, which has lived {lived_s:.1f} s"

@@ -53,17 +53,17 @@ class TreeModel:
         #: By directory: the paths that have ever been in it.
         self.children: dict[str, dict[str, None]] = {}
 
-    def node_at(self, path: str, slot: int) -> Node | None:
+    def find_node_at(self, path: str, slot: int) -> Node | None:
         """Return the node at ``path`` as of a slot."""
-        known = bisect_right(self.changes.get(path, ()), slot)
-        return self._states[path][known - 1] if known else None
+        change_count = bisect_right(self.changes.get(path, ()), slot)
+        return self._states[path][change_count - 1] if change_count else None
 
     def read(self, kind: str, path: str, slot: int) -> tuple[str, str]:
         """Return the expected error and result of a read of the tree as of a slot."""
-        node = self.node_at(path, slot)
+        node = self.find_node_at(path, slot)
         if node is None or kind == "get":
             return ("no-node", "") if node is None else ("", node.value)
-        found = ((child[len(path) :], self.node_at(child, slot)) for child in sorted(self.children.get(path, ())))
+        found = ((child[len(path) :], self.find_node_at(child, slot)) for child in sorted(self.children.get(path, ())))
         values = {name: child.value for name, child in found if child is not None}
         if kind == "stat":
             return "", str((node.version, node.session, len(values)))
@@ -181,7 +181,7 @@ class TreeModel:
             self.renames.setdefault(directory, []).append(self.slot)
             self.children.setdefault(directory, {})[path] = None
 
-    def first_candidate(self, directory: str) -> str:
+    def find_first_candidate(self, directory: str) -> str:
         """Return the path of the oldest file in the directory of an election or lock; empty if there is none."""
         paths = self.children.get(directory, ())
         return next((path for path in paths if path in self.nodes and path.startswith(f"{directory}candidate-")), "")

@@ -101,7 +101,7 @@ class LossWatch:
             disks=None if counts.destroyed_pieces else arrays.disks[: len(cell.table)],
         )
 
-    def time_repair(self, cell: BatchedCell, *, start_ns: int, window_ns: int) -> float | None:
+    def measure_repair_s(self, cell: BatchedCell, *, start_ns: int, window_ns: int) -> float | None:
         """Run the simulation only until no group lacks a piece. Return its seconds; None if they exceed ``window_ns``."""
         for look in range(1, _LOOKS + 1):
             self._sim.run_until(start_ns + window_ns * look // _LOOKS)

@@ -329,7 +329,7 @@ class BatchedCell:
     def _note_grouped(self, absences: Absences, rows: Numbers, writes: GroupWrites) -> None:
         absences.note_written(rows, writes)
         if writes.is_misplaced.any() and (self._replan is None or not self._replan.active):
-            self._replan = self._sim.timer(self._compute_replan_delay_ns(), self._requeue_soon)
+            self._replan = self._sim.start_timer(self._compute_replan_delay_ns(), self._requeue_soon)
 
     def _draw_groups(self, backfills: Backfills, count: int, stream: Stream) -> GroupWrites | None:
         if self.inactive_groups is None:
@@ -450,7 +450,7 @@ class BatchedCell:
         self._review = None
         if self.active_pieces and self.table.counts.unavailable_groups:
             delay_ns = max(SECOND, int(_REVIEW_RATIO * (self._sim.now - changed_ns)))
-            self._review = self._sim.timer(
+            self._review = self._sim.start_timer(
                 delay_ns, self._review_blocked, changed_ns, self.scheduler.lanes[REPAIR].pieces
             )
 
@@ -470,7 +470,7 @@ class BatchedCell:
         return [
             server
             for server, (since_ns, _) in self.silent.items()
-            if self.beats.last_arrival_ns(self.view.names[server], since_ns) <= heard_until_ns
+            if self.beats.compute_last_arrival_ns(self.view.names[server], since_ns) <= heard_until_ns
         ]
 
     def compute_blocked_share(self) -> float:
@@ -498,7 +498,7 @@ class BatchedCell:
         if working and working[0] is not self._candidates[0]:
             self._unregistered = list(self.silent)
             self._election_count += 1
-            self._sim.timer(self._election_ns, self._defer, self._end_election)
+            self._sim.start_timer(self._election_ns, self._defer, self._end_election)
         self._candidates = working + [master for master in self._candidates if master not in working]
         self.scheduler.copies.progress.leader = self.leader.index
 
@@ -558,12 +558,12 @@ class BatchedCell:
         self._set_state(server, SILENT)
         now_ns = self._sim.now
         beat = self._config.heartbeat
-        last_seen_ns = max(0, self.beats.last_arrival_ns(self.view.names[server], now_ns))
+        last_seen_ns = max(0, self.beats.compute_last_arrival_ns(self.view.names[server], now_ns))
         due_ns = -(-max(last_seen_ns + beat.timeout, now_ns + 1) // beat.scan) * beat.scan
         machine = self._datacenter.machines[server]
         if beat.detects_exit and machine.up and not self.daemons[server].alive and self._reachability.reaches(machine):
             due_ns = now_ns
-        self.silent[server] = now_ns, self._sim.timer(due_ns - now_ns, self._defer, self._declare_dead, server)
+        self.silent[server] = now_ns, self._sim.start_timer(due_ns - now_ns, self._defer, self._declare_dead, server)
 
     def _declare_dead(self, server: int) -> None:
         if self.silent.pop(server, None) is None:
@@ -575,8 +575,8 @@ class BatchedCell:
             self._absences.note_dead(server)
             if self.active_pieces and self._config.repair.delay and (self.scheduler.has_clients or self.jobs is not None):
                 self._sim.call_later(self._config.repair.delay, self._defer, self._mark_out, self._absences, server)
-        latent = self._latent.take_on(self.table.disks_of(server))
-        groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
+        latent = self._latent.take_on(self.table.get_server_disks(server))
+        groups = np.concatenate([self.table.list_piece_groups(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], self.table.weigh(groups)))
         for callback in self.on_dead:
             callback(server, groups)
@@ -605,7 +605,7 @@ class BatchedCell:
     def _take_back(self, absences: Absences, server: int) -> list[Numbers]:
         """Let a returned server keep its intact pieces, and return the rows that its working disks lack."""
         lacking = []
-        for disk in self.table.disks_of(server):
+        for disk in self.table.get_server_disks(server):
             rows = absences.take_lacking(disk)
             if self.scheduler.accepting[server] and not self.disks[disk].failed:
                 lacking.append(rows)
@@ -618,7 +618,7 @@ class BatchedCell:
     def _mark_out(self, absences: Absences, server: int) -> None:
         """Repair the writes that have left a server out, unless it has died again since this was scheduled."""
         if self.inactive_groups is not None and self.inactive_groups.get_out_ns(server) == self._sim.now:
-            self._end_delays([absences.take_lacking(disk) for disk in self.table.disks_of(server)])
+            self._end_delays([absences.take_lacking(disk) for disk in self.table.get_server_disks(server)])
 
     def _end_delays(self, parts: list[Numbers]) -> None:
         for rows in filter(len, parts):
@@ -704,7 +704,10 @@ class BatchedCell:
         reported.lost_chunks = counts.lost_chunks
         reported.lost_bytes = counts.lost_bytes
         reported.unavailable_groups = counts.unavailable_groups
-        if self._sim.facts.wants(Unserved) and (chunks := self.table.unreadable_chunks()) != self._unreadable_chunks:
+        if (
+            self._sim.facts.wants(Unserved)
+            and (chunks := self.table.count_unreadable_chunks()) != self._unreadable_chunks
+        ):
             self._unreadable_chunks = chunks
             self._sim.emit(Unserved(self._sim.now, chunks))
         if self._unreadable_chunks and not self._was_blocked and self.table.has_blocked():

@@ -21,7 +21,7 @@ from feitian_sim.pangu.batched.table.pieces import find_primary
 from feitian_sim.pangu.batched.table.state import READABLE, SILENT
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
-from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, dataset_path
+from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, format_dataset_path
 from feitian_sim.pangu.reads.locality import ReadLocality
 from feitian_sim.pangu.redundancy import mask_of
 
@@ -60,11 +60,11 @@ class BatchedFiles:
         self._data_count = self._scheme.data_count
         self._is_striped = config.codes_on_write
         self._machines = datacenter.machines
-        self._distance = datacenter.network.distance
+        self._distance = datacenter.network.compute_distance
         self._route = datacenter.network.topology.route
         self._stall_timeout_ns = datacenter.config.network.stall_timeout
         self._draws = datacenter.sim.stream("pangu.client", "", "jobs")
-        sizes = layout.file_sizes(config)
+        sizes = layout.redraw_file_sizes(config)
         self._count, complete = layout.estimate_real_sizes(config, sizes)
         self._sizes = sizes[: len(complete)]
         self._first_chunks = first_chunks(self._sizes, config.chunk_size, config.stripe_chunks)
@@ -155,7 +155,7 @@ class BatchedFiles:
         """Return the paths of the files in ``folder`` whose names match the wildcards of ``pattern``."""
         paths = self.list_written(f"{folder}/")
         if f"{folder}/" == DATASET_DIRECTORY:
-            paths = [*map(dataset_path, range(self._count)), *paths]
+            paths = [*map(format_dataset_path, range(self._count)), *paths]
         return [path for path in paths if fnmatchcase(path.rpartition("/")[2], pattern)]
 
     def locate(self, path: str) -> list[ChunkPlace]:
@@ -174,7 +174,7 @@ class BatchedFiles:
 
     def _list_chunks(self, path: str) -> Sequence[int]:
         name = path.removeprefix(DATASET_DIRECTORY)
-        if name.isdigit() and int(name) < self._count and dataset_path(int(name)) == path:
+        if name.isdigit() and int(name) < self._count and format_dataset_path(int(name)) == path:
             number = int(name) % len(self._sizes)
             return range(self._first_chunks.item(number), self._first_chunks.item(number + 1))
         return self._written.get(_find_directory(path), {}).get(path, ())

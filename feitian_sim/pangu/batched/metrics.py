@@ -17,9 +17,9 @@ _BIN = "pangu.operation_bin"
 _WINDOW = "pangu.request_window"
 
 
-def groups_unaccounted(tables: Tables) -> float | None:
+def count_unaccounted_groups(tables: Tables) -> float | None:
     """Count chunks or stripes unaccounted for in the worst health sample, plus the final audit's miscount."""
-    groups = tables.last(_PLACED, "groups")
+    groups = tables.find_last(_PLACED, "groups")
     health = tables.columns("pangu.health")
     if groups is None or not health:
         return None
@@ -27,7 +27,7 @@ def groups_unaccounted(tables: Tables) -> float | None:
     return float(gap) + tables.total(_AUDIT, "miscounted")
 
 
-def bytes_unaccounted(tables: Tables) -> float | None:
+def count_unaccounted_bytes(tables: Tables) -> float | None:
     """Return the destroyed bytes that are counted neither as rebuilt nor as still missing at the end."""
     audit = tables.columns(_AUDIT)
     if not audit:
@@ -37,7 +37,7 @@ def bytes_unaccounted(tables: Tables) -> float | None:
     return float(missing_bytes - int(audit["rebuilt_bytes"][-1]) - int(audit["gone_bytes"][-1]))
 
 
-def unavailable_s(tables: Tables) -> float | None:
+def measure_unavailable_s(tables: Tables) -> float | None:
     """Total seconds during which some chunk or stripe was unreadable but not lost."""
     if not tables.count(_PLACED):
         return None
@@ -55,14 +55,16 @@ def compute_simulated_ratio(tables: Tables) -> float | None:
     if tables.total(_BIN, "count") == tables.total(_BIN, "simulated"):
         # Nothing was scaled. A span in which no request arrived has no window, but was not skipped either.
         return 1.0
-    from_s, until_s = (np.append(tables.column(_WINDOW, end), tables.column(_BIN, end)) for end in ("from_s", "time_s"))
-    simulated_s = float(np.sum(tables.column(_WINDOW, "time_s") - tables.column(_WINDOW, "from_s")))
+    from_s, until_s = (
+        np.append(tables.read_column(_WINDOW, end), tables.read_column(_BIN, end)) for end in ("from_s", "time_s")
+    )
+    simulated_s = float(np.sum(tables.read_column(_WINDOW, "time_s") - tables.read_column(_WINDOW, "from_s")))
     return min(1.0, simulated_s / float(until_s.max() - from_s.min()))
 
 
 def _define_audit_metric(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
     def compute(tables: Tables) -> float | None:
-        amount = tables.last(_AUDIT, column)
+        amount = tables.find_last(_AUDIT, column)
         return repair_total(amount, tables) if of_repair and amount is not None else amount
 
     definition = f"{text} ({_AUDIT})."
@@ -91,7 +93,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Real chunks or stripes for which each row of the dataset's table stands (pangu.weighted). Missing if every one "
         "is simulated; see pangu.max_pieces.",
-        lambda tables: tables.last("pangu.weighted", "groups"),
+        lambda tables: tables.find_last("pangu.weighted", "groups"),
         label="chunks or stripes in a row",
         category="level",
     ),
@@ -120,7 +122,7 @@ METRICS: tuple[Metric, ...] = (
         "Groups (chunks, or stripes of a code) by which healthy + degraded + lost differs from all groups, in the worst "
         f"sample of pangu.health; plus those by which a count over the whole table differs at the end ({_AUDIT}). 0 when "
         "every group is accounted for.",
-        groups_unaccounted,
+        count_unaccounted_groups,
         label="groups unaccounted for",
         category="balance",
     ),
@@ -159,7 +161,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.destroyed_bytes less pangu.rebuilt_bytes and less the pieces that are gone at the end, which are counted "
         f"over the whole table ({_AUDIT}), corrected for degraded writes and deleted files. 0 when every byte is "
         "accounted for.",
-        bytes_unaccounted,
+        count_unaccounted_bytes,
         label="destroyed data unaccounted for",
         category="balance",
     ),
@@ -188,7 +190,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time in which at least one group could not be read although it was not lost (pangu.unavailable); "
         "that includes groups below pangu.min_pieces. A lower bound if one still cannot at the end.",
-        unavailable_s,
+        measure_unavailable_s,
         label="time with unavailable chunks",
         category="failure",
         measured_with=(_PLACED,),

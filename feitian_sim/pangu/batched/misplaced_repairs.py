@@ -50,4 +50,4 @@ class MisplacedRepairs:
         groups = groups[self._table.arrays.states[groups] != DELETED]
         holders, details = self._scheduler.describe_rows(groups.astype(np.int32), np.full(len(groups), -2))
         is_whole = details[:, 0] == self._table.scheme.width
-        return holders[is_whole], self._table.weights_of(groups[is_whole])
+        return holders[is_whole], self._table.get_weights(groups[is_whole])

@@ -123,7 +123,7 @@ class Observer:
         crossing_bytes = cell.scheduler.lanes[REPAIR].cross_rack_bytes
         self._sim.emit(Audit(*totals, miscounted, crossing_bytes, table.counts.unwritten_bytes))
         chunks = self._chunks + cell.ingest.chunks
-        self._sim.emit(Survival(chunks, table.counts.lost_chunks, table.under_replicated_chunks()))
+        self._sim.emit(Survival(chunks, table.counts.lost_chunks, table.count_under_replicated_chunks()))
         emit_limits(self._sim, self._config, cell.scheduler.limit_durations_s())
         cell.set_disk_use(np.arange(len(cell.disks)))
         if (blocked := cell.scheduler.report_blocks(cell.spread_rule)) is not None:

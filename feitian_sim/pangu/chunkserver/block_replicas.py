@@ -28,7 +28,7 @@ from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
 from feitian_sim.pangu.chunkserver.replica_reads import reply_bps
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.blocks import Block, BlockTable, Placed
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.facts.trace import ReadWithoutDisk, ReplicaServed
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
@@ -82,7 +82,7 @@ class _OpenReplica:
         """The newest content of a block; None when it was never written."""
         return self.recent.get(place) or self.table.get(place)
 
-    def all(self) -> dict[int, Block]:
+    def collect_blocks(self) -> dict[int, Block]:
         """The newest content of all blocks that were written."""
         return dict(self.table.items()) | self.recent
 
@@ -160,7 +160,7 @@ class BlockReplicas:
         """The disk of the replica, or one with room for it. Raises :class:`SimulatedError`."""
         if order.make:
             return self._replicas.find_emptiest_disk(order.length_bytes)
-        return self._replicas.disk_for_write(order.chunk, 0)
+        return self._replicas.choose_write_disk(order.chunk, 0)
 
     def _take_version(self, call: IncomingCall, disk: Disk) -> None:
         order: OpenReplica = call.message
@@ -350,14 +350,14 @@ class BlockReplicas:
     def _emit_served(self, call: IncomingCall, blocks: Placed) -> None:
         sim = self._endpoint.sim
         if sim.facts.wants(ReplicaServed):
-            is_sound = all(checksum((block.extent,)) == block.crc for _, block in blocks)
+            is_sound = all(compute_checksum((block.extent,)) == block.crc for _, block in blocks)
             sim.emit(ReplicaServed(self._endpoint.machine.name, call.message.chunk, call.sender, sim.now, is_sound, ""))
 
     def _serve_compare(self, call: IncomingCall) -> None:
         found = self._find_or_reject(call)
         if found is None:
             return
-        settled, blocks = found.table.settled, found.all()
+        settled, blocks = found.table.settled, found.collect_blocks()
         after = -1 if call.message.every else settled
         numbers = tuple([(place, block.number) for place, block in blocks.items() if block.number > after])
         if call.message.every:
@@ -379,7 +379,7 @@ class BlockReplicas:
             disk.stop(self._owner, "sync")
             return False
         count = journal.durable_count
-        for written in journal.records()[:count]:
+        for written in journal.list_records()[:count]:
             assert isinstance(written, _Written), written
             self._keep(written)
         journal.cut(count)
@@ -460,7 +460,7 @@ class BlockReplicas:
         found = self._find_or_reject(call)
         if found is None:
             return
-        blocks = tuple(found.all().items())
+        blocks = tuple(found.collect_blocks().items())
         if not self._are_sound(request.chunk, blocks):
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
             return
@@ -484,7 +484,7 @@ class BlockReplicas:
             on_fail=lambda _, reason: call.fail(f"the transfer failed: {reason}"),
         )
         self._datacenter.transfer_meter.track(flow, *request.purposes)
-        call.streams(flow)
+        call.mark_streaming(flow)
 
     # Cleanup
 

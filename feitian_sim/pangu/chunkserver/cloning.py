@@ -23,7 +23,7 @@ from feitian_sim.pangu.chunkserver.block_replicas import BlockReplicas
 from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.facts.trace import CloneStored
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import CloneChunk, Cloned, CloneFailed
@@ -116,7 +116,7 @@ class Cloning:
         order: CloneChunk = call.message
         if isinstance(reply, PullRefused):
             self._fail(call, reply.reason, damaged=reply.damaged)
-        elif checksum(reply.extents) != reply.crc:
+        elif compute_checksum(reply.extents) != reply.crc:
             self._fail(call, "what arrived does not match its checksum")
         elif order.chunk not in self._reservations:
             self._fail(call, "the disk that it went to has failed")

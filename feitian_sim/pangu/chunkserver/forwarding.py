@@ -70,4 +70,4 @@ class Forwarding:
             on_done=lambda _: then(),
             on_fail=lambda _, reason: call.fail(f"the transfer failed: {reason}"),
         )
-        call.streams(flow)
+        call.mark_streaming(flow)

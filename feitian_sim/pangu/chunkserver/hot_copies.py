@@ -15,7 +15,7 @@ from feitian_sim.pangu.chunkserver.cloning import reserve_space
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.config.cell import HotConfig
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.facts.core import HotCopyDropped
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import Cloned, CloneFailed, CopyHot, HeatReport
@@ -164,7 +164,7 @@ class HotCopies:
         order: CopyHot = call.message
         if isinstance(reply, PullRefused):
             self._give_up(call, copy, reply.reason)
-        elif checksum(reply.extents) != reply.crc or reply.length_bytes != order.length_bytes:
+        elif compute_checksum(reply.extents) != reply.crc or reply.length_bytes != order.length_bytes:
             self._give_up(call, copy, "what arrived is not what was ordered")
         elif self._copies.get(order.chunk) is not copy:
             self._give_up(call, copy, "the disk that it went to has failed")

@@ -17,12 +17,12 @@ from feitian_sim.kernel import noop
 from feitian_sim.pangu.chunkserver.page_cache import PageCaches
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
-from feitian_sim.pangu.columns import constant, sum_by_group
+from feitian_sim.pangu.columns import create_constant, sum_by_group
 from feitian_sim.pangu.config.cell import FullAtConfig
 from feitian_sim.pangu.content.blocks import BlockTable
-from feitian_sim.pangu.content.extents import Extent, checksum, lose_write, misdirect_write, total_bytes
+from feitian_sim.pangu.content.extents import Extent, compute_checksum, lose_write, misdirect_write, sum_extent_bytes
 from feitian_sim.pangu.dataset import round_up
-from feitian_sim.pangu.placement.disks import BALANCED_RATIO, disks_by_rank
+from feitian_sim.pangu.placement.disks import BALANCED_RATIO, assign_disks_by_rank
 from feitian_sim.pangu.placement.room import measure_room
 
 Ints = npt.NDArray[np.int64]
@@ -102,9 +102,9 @@ class LocalReplicas:
         """Bytes taken on the working disks."""
         return self.machine.used_bytes
 
-    def holdings(self) -> tuple[Ints, Ints, Ints]:
+    def list_holdings(self) -> tuple[Ints, Ints, Ints]:
         """Return the chunks, versions and lengths of all replicas that are not quarantined."""
-        chunks, versions, lengths = self.store.holdings()
+        chunks, versions, lengths = self.store.list_holdings()
         if self._quarantined:
             good = ~np.isin(chunks, np.array(list(self._quarantined), dtype=np.int64), assume_unique=True)
             return chunks[good], versions[good], lengths[good]
@@ -137,7 +137,7 @@ class LocalReplicas:
         sound, readable = replica.sound and served, replica.readable and served
         return Stored(disk, replica.version, replica.length_bytes, replica.extents, replica.crc, sound, readable)
 
-    def crc(self, chunk: int) -> int:
+    def get_crc(self, chunk: int) -> int:
         """Return the stored checksum of the replica of ``chunk``, which must exist."""
         replica = self.store.get(chunk)
         assert replica is not None, f"there is no replica of chunk {chunk} here"
@@ -179,7 +179,7 @@ class LocalReplicas:
 
     # Writing
 
-    def length_for_write(self, chunk: int, version: int) -> int | None:
+    def find_write_offset(self, chunk: int, version: int) -> int | None:
         """Return the replica's length: 0 for a new replica, None if it has another version or is damaged."""
         replica = self.store.get(chunk)
         if replica is None:
@@ -188,7 +188,7 @@ class LocalReplicas:
             return None
         return replica.length_bytes
 
-    def disk_for_write(self, chunk: int, length_bytes: int) -> Disk:
+    def choose_write_disk(self, chunk: int, length_bytes: int) -> Disk:
         """Return the replica's disk, or the emptiest disk for a new or empty replica. Raises :class:`DiskFull`."""
         replica = self.store.get(chunk)
         if replica is not None and replica.length_bytes:
@@ -227,14 +227,14 @@ class LocalReplicas:
 
     def list_stripe_disks(self, chunk: int) -> list[Disk]:
         """Return the disks that hold, or are receiving, another piece of the chunk's stripe."""
-        if not (members := self._stripe_of(chunk)):
+        if not (members := self._get_stripe(chunk)):
             return []
-        others = [other for other in members if other != chunk and self._stripe_of(other) == members]
+        others = [other for other in members if other != chunk and self._get_stripe(other) == members]
         coming = {other: disk for listed in self.incoming for other, disk in listed() if other in others}
         stored = [self.store.get(other) for other in others if other not in coming and other not in self._quarantined]
         return [*coming.values(), *(self.machine.disks[replica.disk] for replica in stored if replica is not None)]
 
-    def _stripe_of(self, chunk: int) -> tuple[int, ...]:
+    def _get_stripe(self, chunk: int) -> tuple[int, ...]:
         return self._stripes.get(chunk) or self.preloaded_stripe(chunk)
 
     def find_emptiest_disk(self, length_bytes: int, taken: Collection[Disk] = (), *, limit: float = 1.0) -> Disk:
@@ -296,9 +296,11 @@ class LocalReplicas:
         """
         length_bytes = self.store.extend(chunk, version, disk.index, extents, checksums)
         if self.unit_bytes > 1:
-            disk.adjust_use(-length_bytes % self.unit_bytes - (total_bytes(extents) - length_bytes) % self.unit_bytes)
+            disk.adjust_use(
+                -length_bytes % self.unit_bytes - (sum_extent_bytes(extents) - length_bytes) % self.unit_bytes
+            )
         if self.page_caches is not None:
-            self.page_caches.add(self.machine, chunk, length_bytes - total_bytes(extents), total_bytes(extents))
+            self.page_caches.add(self.machine, chunk, length_bytes - sum_extent_bytes(extents), sum_extent_bytes(extents))
         self.on_change()
         return length_bytes
 
@@ -310,7 +312,7 @@ class LocalReplicas:
         if chunk in self._quarantined:
             return None
         if version == 1 and self.store.get(chunk) is None:
-            self.store.put(chunk, Replica(1, self.find_emptiest_disk(0).index, (), checksum(())))
+            self.store.put(chunk, Replica(1, self.find_emptiest_disk(0).index, (), compute_checksum(())))
         length_bytes = self.store.raise_version(chunk, version, floor)
         self.on_change()
         return length_bytes
@@ -320,7 +322,7 @@ class LocalReplicas:
         old = self.store.get(chunk)
         if old is not None:
             self.machine.disks[old.disk].release(old.length_bytes + -old.length_bytes % self.unit_bytes)
-        disk.adjust_use(-total_bytes(extents) % self.unit_bytes)
+        disk.adjust_use(-sum_extent_bytes(extents) % self.unit_bytes)
         self._quarantined.pop(chunk, None)
         self.store.put(chunk, Replica(version, disk.index, extents, crc))
         self.on_copy(chunk)
@@ -331,7 +333,7 @@ class LocalReplicas:
         space = (Extent("blocks", chunk, 0, length_bytes),)
         if self.store.get(chunk) is None:
             disk.adjust_use(-length_bytes % self.unit_bytes)
-        self.store.put(chunk, Replica(version, disk.index, space, checksum(space), blocks=blocks))
+        self.store.put(chunk, Replica(version, disk.index, space, compute_checksum(space), blocks=blocks))
         self.on_copy(chunk)
         self.on_change()
 
@@ -358,7 +360,9 @@ class LocalReplicas:
         """
         data_lengths, lengths = lengths, round_up(lengths, self.unit_bytes)
         ranks = np.arange(len(chunks))
-        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes)
+        disks = assign_disks_by_rank(
+            self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes
+        )
         if given_disks is not None:
             disks = np.where(given_disks < 0, disks, given_disks)
         by_disk = sum_by_group(lengths, disks, len(self.machine.disks))
@@ -379,7 +383,7 @@ class LocalReplicas:
             else:
                 raise DiskFull(f"the disks are full on {self.machine.name}: {int(lengths.sum())} bytes do not fit")
             by_disk = sum_by_group(lengths, disks)
-        self.store.add_rows(chunks, constant(1, len(chunks), np.int8), data_lengths, disks)
+        self.store.add_rows(chunks, create_constant(1, len(chunks), np.int8), data_lengths, disks)
         for index, taken in enumerate(by_disk):
             if taken:
                 self.machine.disks[index].allocate(taken)
@@ -437,7 +441,7 @@ class ContentsOfDisk:
 
     def sector_error(self, uniform: float) -> str | None:
         """Make a sector unreadable in one replica, selected by the random number ``uniform`` in [0, 1)."""
-        chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
+        chunk = self._replicas.store.find_at_quantile(uniform, self._disk.index)
         if chunk is None:
             return None
         self._replicas.store.make_unreadable(chunk)
@@ -492,7 +496,7 @@ class ContentsOfDisk:
         return f"chunk {chunk}", end
 
     def _pick_replica(self, uniform: float) -> tuple[int, Sequence[Extent]]:
-        chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
+        chunk = self._replicas.store.find_at_quantile(uniform, self._disk.index)
         return (-1, ()) if chunk is None else (chunk, self._get_extents(chunk))
 
     def _get_extents(self, chunk: int) -> Sequence[Extent]:

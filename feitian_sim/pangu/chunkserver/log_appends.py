@@ -98,7 +98,7 @@ class LogAppends:
             self._reject(call, "clients may not write to this version of the chunk here", fenced=True)
             return
         tail = self._tails.get(chunk)
-        end_bytes = tail.end_bytes if tail is not None else self._replicas.length_for_write(chunk, request.version)
+        end_bytes = tail.end_bytes if tail is not None else self._replicas.find_write_offset(chunk, request.version)
         if end_bytes is None:
             self._reject(call, "the replica is damaged")
         elif offset_bytes > end_bytes:
@@ -109,7 +109,7 @@ class LogAppends:
             self._reject(call, f"the chunk has {end_bytes} bytes: nothing can be added at {offset_bytes}")
         else:
             try:
-                disk = tail.disk if tail is not None else self._replicas.disk_for_write(chunk, size_bytes)
+                disk = tail.disk if tail is not None else self._replicas.choose_write_disk(chunk, size_bytes)
                 self._replicas.allocate(disk, size_bytes, is_copy=False)
             except SimulatedError as error:
                 self._reject(call, str(error))
@@ -126,7 +126,7 @@ class LogAppends:
         if self._tails.get(chunk) is not tail:
             return
         request: AppendLog = tail.calls[0].message
-        if self._replicas.length_for_write(chunk, request.version) != request.offset_bytes:
+        if self._replicas.find_write_offset(chunk, request.version) != request.offset_bytes:
             self._end(chunk, "the replica is damaged")
             return
         call = tail.calls.pop(0)
@@ -136,7 +136,7 @@ class LogAppends:
         tail.reserved_bytes -= request.extent.length_bytes
         length_bytes = self._replicas.extend(chunk, request.version, tail.disk, (request.extent,), (request.crc,))
         if self._sim.facts.wants(ReplicaExtended):
-            machine, crc = self._endpoint.machine.name, self._replicas.crc(chunk)
+            machine, crc = self._endpoint.machine.name, self._replicas.get_crc(chunk)
             self._sim.emit(ReplicaExtended(machine, chunk, request.version, length_bytes, crc))
         call.reply(LogAppended(self._server, chunk, length_bytes))
 

@@ -115,7 +115,7 @@ class Primary:
         if rejection is not None:
             call.reply(rejection)
             return
-        offset_bytes = self._writes.length(request.chunk, request.version)
+        offset_bytes = self._writes.find_write_offset(request.chunk, request.version)
         assert offset_bytes is not None
         try:
             disk = self._writes.reserve(
@@ -145,7 +145,7 @@ class Primary:
     def _find_rejection(self, request: OpenWrite) -> WriteRefused | None:
         if not self._holds_lease(request.chunk, request.version):
             return WriteRefused("the lease is not here")
-        length = self._writes.length(request.chunk, request.version)
+        length = self._writes.find_write_offset(request.chunk, request.version)
         if length is None:
             return WriteRefused("the replica here is not of this version", failed=(self._endpoint.address,))
         if length + request.length_bytes > self._chunk_size_bytes:
@@ -159,7 +159,7 @@ class Primary:
             # No commit will come, and the other writers would wait for ``session_ns``.
             session.call.reply(self._end(session, WriteRefused("the turn is over")))
         else:
-            session.timer = self._endpoint.owner.timer(self._session_ns, self._expire, session.number)
+            session.timer = self._endpoint.owner.start_timer(self._session_ns, self._expire, session.number)
             session.call.reply(WriteOpened(session.number, tuple(session.disks), session.offset_bytes))
 
     # Commit
@@ -237,7 +237,7 @@ class Primary:
         left_ns = self._writes.compute_time_left_ns(request.pipeline)
         # The master relies on no session lasting longer than ``session_ns`` beyond the lease.
         if left_ns and self._holds_lease(request.chunk, request.version):
-            session.timer = self._endpoint.owner.timer(left_ns, self._expire, number)
+            session.timer = self._endpoint.owner.start_timer(left_ns, self._expire, number)
         else:
             self._end(session, WriteRefused("the turn is over"))
 

@@ -31,7 +31,7 @@ class ReadAdmission(HandlerAdmission):
         else:
             super().submit(handler, call)
 
-    def kind_of(self, call: IncomingCall) -> int:
+    def classify_call(self, call: IncomingCall) -> int:
         """Reads of about the same length take about the same time."""
         return int(call.message.length_bytes).bit_length()
 

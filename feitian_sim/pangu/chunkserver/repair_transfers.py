@@ -151,7 +151,7 @@ class RepairTransfers:
             on_done=on_ended,
             on_fail=on_ended,
         )
-        call.streams(flow)
+        call.mark_streaming(flow)
 
     def _enqueue(self, lane: _Lane, start: Callable[[], object]) -> None:
         queue = self._lanes.setdefault(lane, deque())

@@ -20,9 +20,9 @@ from feitian_sim.kernel import record
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.page_cache import PageCaches
 from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
-from feitian_sim.pangu.content.extents import Extent, checksum, total_bytes
+from feitian_sim.pangu.content.extents import Extent, compute_checksum, sum_extent_bytes
 from feitian_sim.pangu.content.stored_extents import StoredExtents
-from feitian_sim.pangu.facts.trace import ReplicaServed, content_of
+from feitian_sim.pangu.facts.trace import ReplicaServed, format_content
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.permissions import READ_CHUNK
 
@@ -47,14 +47,21 @@ class Stored:
     #: Offset in the chunk at which the extents start.
     offset_bytes: int = 0
 
-    def part(self, start_bytes: int, length_bytes: int) -> Stored:
+    def select_range(self, start_bytes: int, length_bytes: int) -> Stored:
         """Return the extents that start in a byte range, with their checksum. A negative length means to the end."""
         end_bytes = self.length_bytes if length_bytes < 0 else start_bytes + length_bytes
         extents = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
-        offset_bytes, found, sound = extents.part(start_bytes, end_bytes)
+        offset_bytes, selected, sound = extents.select_range(start_bytes, end_bytes)
         sound = self.sound or (self.readable and sound and extents is self.extents)
         return Stored(
-            self.disk, self.version, self.length_bytes, found, checksum(found), sound, self.readable, offset_bytes
+            self.disk,
+            self.version,
+            self.length_bytes,
+            selected,
+            compute_checksum(selected),
+            sound,
+            self.readable,
+            offset_bytes,
         )
 
 
@@ -119,7 +126,7 @@ class ReplicaReads:
             self._counter.read(request.chunk)
         stored = self._replicas.get_stored(request.chunk)
         if stored is not None and request.records:
-            stored = stored.part(request.offset_bytes, request.length_bytes)
+            stored = stored.select_range(request.offset_bytes, request.length_bytes)
         if stored is None or stored.version < request.version:
             call.reply(PullRefused("no replica of this version here"))
         elif stored.disk.read_fails():
@@ -131,23 +138,27 @@ class ReplicaReads:
         elif self._request_ns:
             if self._is_traced:
                 self._read_ns[call] = self._endpoint.now_ns
-            self._endpoint.machine.cpu.delay(self._request_ns, self._endpoint.owner, self._stream, call, request, stored)
+            self._endpoint.machine.cpu.delay(
+                self._request_ns, self._endpoint.owner, self._stream_replica, call, request, stored
+            )
         else:
-            self._stream(call, request, stored)
+            self._stream_replica(call, request, stored)
 
-    def _stream(self, call: IncomingCall, request: PullChunk, stored: Stored, *, is_positioned: bool = False) -> None:
+    def _stream_replica(
+        self, call: IncomingCall, request: PullChunk, stored: Stored, *, is_positioned: bool = False
+    ) -> None:
         if request.parts > 1 and not is_positioned:
             if self._is_traced:
                 self._read_ns.setdefault(call, self._endpoint.now_ns)
-            stream = partial(self._stream, call, request, stored, is_positioned=True)
+            stream = partial(self._stream_replica, call, request, stored, is_positioned=True)
             stored.disk.position(
                 request.parts - 1, self._endpoint.owner, stream, partial(self._on_transfer_failed, call, None)
             )
             return
-        left = max(0, stored.length_bytes - request.offset_bytes)
-        size_bytes = left if request.length_bytes < 0 else min(left, request.length_bytes)
+        left_bytes = max(0, stored.length_bytes - request.offset_bytes)
+        size_bytes = left_bytes if request.length_bytes < 0 else min(left_bytes, request.length_bytes)
         if request.records:
-            size_bytes = total_bytes(stored.extents)
+            size_bytes = sum_extent_bytes(stored.extents)
         place = (request.chunk, stored.offset_bytes if request.records else request.offset_bytes)
         disk_bytes, caches = size_bytes, self._caches if size_bytes and request.traffic_class != "background" else None
         if caches is not None and caches.read(self._endpoint.machine, *place, size_bytes):
@@ -202,12 +213,14 @@ class ReplicaReads:
         self._datacenter.transfer_meter.track(flow, *request.purposes)
         if request.flows is not None:
             request.flows.append((request.chunk, flow))
-        call.streams(flow)
+        call.mark_streaming(flow)
 
     def _emit(self, call: IncomingCall, pulled: ChunkPulled) -> None:
         sim, server = self._endpoint.sim, self._endpoint.machine.name
-        read_ns, is_sound = self._read_ns.pop(call, sim.now), checksum(pulled.extents) == pulled.crc
-        sim.emit(ReplicaServed(server, call.message.chunk, call.sender, read_ns, is_sound, content_of(pulled.extents)))
+        read_ns, is_sound = self._read_ns.pop(call, sim.now), compute_checksum(pulled.extents) == pulled.crc
+        sim.emit(
+            ReplicaServed(server, call.message.chunk, call.sender, read_ns, is_sound, format_content(pulled.extents))
+        )
 
     def _read(self, call: IncomingCall, pulled: ChunkPulled) -> None:
         if self._small.pop(call, None) is not None:

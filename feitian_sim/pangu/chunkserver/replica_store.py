@@ -16,9 +16,16 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import noop
-from feitian_sim.pangu.columns import Column, compact, narrowest, pick_rows, write_value
+from feitian_sim.pangu.columns import Column, choose_narrowest_dtype, compact, pick_rows, write_value
 from feitian_sim.pangu.content.blocks import BlockTable
-from feitian_sim.pangu.content.extents import Extent, checksum, dataset_extents, extend_checksum, flip_bits, total_bytes
+from feitian_sim.pangu.content.extents import (
+    Extent,
+    compute_checksum,
+    create_dataset_extents,
+    extend_checksum,
+    flip_bits,
+    sum_extent_bytes,
+)
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.dataset import round_up
 
@@ -45,8 +52,8 @@ class Replica:
     sound: bool = field(init=False)
 
     def __post_init__(self) -> None:
-        self.length_bytes = total_bytes(self.extents)
-        sound = self.readable and checksum(self.extents) == self.crc
+        self.length_bytes = sum_extent_bytes(self.extents)
+        sound = self.readable and compute_checksum(self.extents) == self.crc
         self.sound = sound and (self.blocks is None or self.blocks.is_sound)
 
     @property
@@ -73,7 +80,7 @@ class Replica:
         if self.blocks is not None:
             self.blocks.alter(extents)
             return replace(self)
-        assert total_bytes(extents) == self.length_bytes, "a replica has changed its length on the disk"
+        assert sum_extent_bytes(extents) == self.length_bytes, "a replica has changed its length on the disk"
         here = self.extents
         return replace(self, extents=here.copy_with_damage(extents) if isinstance(here, StoredExtents) else extents)
 
@@ -116,7 +123,7 @@ class ReplicaStore:
         self.rows_revision += 1
         self._new_rows.append(_pack_columns(chunks, versions, lengths, disks))
 
-    def rows(self) -> tuple[Column, Column]:
+    def list_dataset_rows(self) -> tuple[Column, Column]:
         """Return the sorted chunk ids and versions of the unmodified dataset replicas, as read-only arrays."""
         self._merge()
         return self._chunks, self._versions
@@ -138,7 +145,7 @@ class ReplicaStore:
         rows = np.minimum(np.searchsorted(self._chunks, chunks.astype(_NUMBER)), len(self._chunks) - 1)
         return self._chunks[rows] == chunks, self._versions[rows], self._lengths[rows]
 
-    def holdings(self) -> tuple[Ints, Ints, Ints]:
+    def list_holdings(self) -> tuple[Ints, Ints, Ints]:
         """Chunks, versions and lengths of every replica, by chunk."""
         self._merge()
         own = sorted(self._own.items())
@@ -234,9 +241,9 @@ class ReplicaStore:
         if old is None:
             # Records are read one by one, each with its own checksum.
             parts = StoredExtents(extents, checksums) if len(extents) > 1 else extents
-            grown = Replica(version, disk, parts, checksum(extents))
+            grown = Replica(version, disk, parts, compute_checksum(extents))
         else:
-            checksums = checksums or [checksum((extent,)) for extent in extents]
+            checksums = checksums or [compute_checksum((extent,)) for extent in extents]
             grown = old.copy_with_appended(version, old.disk if old.length_bytes else disk, extents, checksums)
             if own is not None and own.length_bytes and own.version == version:
                 # Only its length is new, which no observer needs.
@@ -260,7 +267,7 @@ class ReplicaStore:
 
     # Damage
 
-    def at_quantile(self, uniform: float, disk: int) -> int | None:
+    def find_at_quantile(self, uniform: float, disk: int) -> int | None:
         """Return the chunk at relative position ``uniform`` in [0, 1) on a disk; None if the disk is empty."""
         chunks = self.on_disk(disk)
         return int(chunks[int(uniform * len(chunks))]) if len(chunks) else None
@@ -324,7 +331,7 @@ class ReplicaStore:
 
 def _pack_columns(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Row:
     # Replicas move between disks one by one, so that column is never constant.
-    on = disks.astype(narrowest(0, int(disks.max(initial=0))), copy=False)
+    on = disks.astype(choose_narrowest_dtype(0, int(disks.max(initial=0))), copy=False)
     return chunks.astype(_NUMBER, copy=False), compact(versions), compact(lengths), on
 
 
@@ -332,5 +339,5 @@ def _pack_columns(chunks: Column, versions: Column, lengths: Column, disks: Colu
 @lru_cache(1 << 12)
 def _build_dataset_replica(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
     """Build an unmodified dataset replica, generating its content from the chunk number and length."""
-    extents = dataset_extents(chunk, length_bytes)
-    return Replica(version, disk, extents, checksum(extents))
+    extents = create_dataset_extents(chunk, length_bytes)
+    return Replica(version, disk, extents, compute_checksum(extents))

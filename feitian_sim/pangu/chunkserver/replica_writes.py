@@ -60,9 +60,9 @@ class ReplicaWrites:
         endpoint.serve(Apply, self._serve_apply, WRITE_CHUNK)
         endpoint.serve(Abort, self._serve_abort, WRITE_CHUNK)
 
-    def length(self, chunk: int, version: int) -> int | None:
+    def find_write_offset(self, chunk: int, version: int) -> int | None:
         """The offset at which a write would start; None when this replica must not take part."""
-        return self._replicas.length_for_write(chunk, version)
+        return self._replicas.find_write_offset(chunk, version)
 
     def is_writing(self, chunk: int) -> bool:
         """Whether space is reserved for a write to the chunk, or one is being synced."""
@@ -72,19 +72,21 @@ class ReplicaWrites:
         self, chunk: int, version: int, offset_bytes: int, length_bytes: int, pipeline: WritePipeline | None = None
     ) -> Disk:
         """Reserve space for a write at ``offset_bytes``. Raises :class:`WriteImpossible`."""
-        length_now = self._replicas.length_for_write(chunk, version)
+        length_now = self._replicas.find_write_offset(chunk, version)
         if length_now != offset_bytes:
             raise WriteImpossible(f"replica of chunk {chunk} has length {length_now}, not {offset_bytes}")
         self.abort(chunk)
         try:
             replicas = self._replicas
             disk = (
-                replicas.disk_for_write(chunk, length_bytes) if length_now else replicas.choose_disk_in_turn(length_bytes)
+                replicas.choose_write_disk(chunk, length_bytes)
+                if length_now
+                else replicas.choose_disk_in_turn(length_bytes)
             )
             replicas.allocate(disk, length_bytes, is_copy=False)
         except SimulatedError as error:
             raise WriteImpossible(str(error)) from error
-        timer = self._owner.timer(self._session_ns, self._expire, chunk, pipeline)
+        timer = self._owner.start_timer(self._session_ns, self._expire, chunk, pipeline)
         self._rooms[chunk] = _Reservation(disk, length_bytes, timer)
         return disk
 
@@ -97,7 +99,7 @@ class ReplicaWrites:
     def _expire(self, chunk: int, pipeline: WritePipeline | None) -> None:
         room = self._rooms.get(chunk)
         if room is not None and (left_ns := self.compute_time_left_ns(pipeline)):
-            room.timer = self._owner.timer(left_ns, self._expire, chunk, pipeline)
+            room.timer = self._owner.start_timer(left_ns, self._expire, chunk, pipeline)
         else:
             self.abort(chunk)
 
@@ -110,7 +112,7 @@ class ReplicaWrites:
 
     def apply(self, request: Apply, done: Callable[[int | None], object]) -> None:
         """Sync the received bytes and add them; ``done`` gets the new length, or None when that fails."""
-        if self._replicas.length_for_write(request.chunk, request.version) != request.offset_bytes:
+        if self._replicas.find_write_offset(request.chunk, request.version) != request.offset_bytes:
             self.abort(request.chunk)
         room = self._rooms.pop(request.chunk, None)
         if room is None:
@@ -125,7 +127,7 @@ class ReplicaWrites:
         if syncing is None:
             return
         _, done = syncing
-        if self._replicas.length_for_write(request.chunk, request.version) != request.offset_bytes:
+        if self._replicas.find_write_offset(request.chunk, request.version) != request.offset_bytes:
             room.disk.release(room.length_bytes)
             done(None)
         else:
@@ -133,7 +135,7 @@ class ReplicaWrites:
             # From now on the space is the replica's.
             length_bytes = self._replicas.extend(request.chunk, request.version, room.disk, request.extents)
             if self._endpoint.sim.facts.wants(ReplicaExtended):
-                machine, crc = self._endpoint.machine.name, self._replicas.crc(request.chunk)
+                machine, crc = self._endpoint.machine.name, self._replicas.get_crc(request.chunk)
                 self._endpoint.sim.emit(ReplicaExtended(machine, request.chunk, request.version, length_bytes, crc))
             if is_new:
                 self._on_created(request.epoch)

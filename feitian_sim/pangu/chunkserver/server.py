@@ -128,7 +128,7 @@ class ChunkServer:
         self._fence = Fence()
         self._wire_services()
         for chunk in self.replicas.list_quarantined():
-            self.process.later(self._config.report_every, self._report_damaged, chunk)
+            self.process.call_later(self._config.report_every, self._report_damaged, chunk)
         deadline_ns = self._config.client.call_deadline
         directory = self._directory(self._machine)
         self._registration = WorkerRegistration(
@@ -225,7 +225,7 @@ class ChunkServer:
     def _get_lease_epoch(self, chunk: int) -> int:
         return self._leases.get(chunk, (0, 0, 0))[2]
 
-    def _local_expiry_ns(self, until_ns: int) -> int:
+    def _compute_local_expiry_ns(self, until_ns: int) -> int:
         """Convert a lease's end time to this machine's clock, minus a margin in case that clock runs slow."""
         left_ns = until_ns - self._sim.now
         return self._machine.clock.monotonic_ns + left_ns - left_ns * self._config.log.drift_ppm // 1_000_000
@@ -240,7 +240,7 @@ class ChunkServer:
             call.reply(Failed("the server is registering just now"))
             return
         try:
-            disk = self.replicas.disk_for_write(order.chunk, 0)
+            disk = self.replicas.choose_write_disk(order.chunk, 0)
             disk.admit(0)
         except SimulatedError as error:
             if order.version > 1 and self.replicas.store.get(order.chunk) is None:
@@ -270,7 +270,7 @@ class ChunkServer:
             call.reply(Failed("there is no good replica of the version before", code=code))
             return
         if order.lease_until_ns:
-            self._leases[order.chunk] = (order.version, self._local_expiry_ns(order.lease_until_ns), order.epoch)
+            self._leases[order.chunk] = (order.version, self._compute_local_expiry_ns(order.lease_until_ns), order.epoch)
             if self._sim.facts.wants(LeaseTaken):
                 self._sim.emit(LeaseTaken(self._machine.name, order.chunk, order.version, order.lease_until_ns))
         else:
@@ -324,7 +324,7 @@ class ChunkServer:
             # A clone may replace it before the master has learned of the damage.
             partial(self.replicas.is_quarantined, chunk),
             # The period starts with the answer: otherwise each period without a master would add a retry loop.
-            lambda _: self.process.later(self._config.report_every, self._report_damaged, chunk),
+            lambda _: self.process.call_later(self._config.report_every, self._report_damaged, chunk),
         )
 
     def _check(self, chunk: int) -> None:
@@ -370,11 +370,11 @@ class ChunkServer:
 
     # Registration, reports and heartbeats
 
-    def hello(self) -> Holdings:
+    def build_hello(self) -> Holdings:
         """Build the registration message: a full report of the replicas on this server's disks."""
         # The master may no longer know the changes that an earlier answer acknowledged.
         self._reported = 0
-        return self._build_report(True, *self.replicas.holdings(), np.zeros(0, dtype=np.int64))
+        return self._build_report(True, *self.replicas.list_holdings(), np.zeros(0, dtype=np.int64))
 
     def _build_report(self, first: bool, chunks: Ints, versions: Ints, lengths: Ints, gone: Ints) -> Holdings:
         replicas = self.replicas
@@ -417,13 +417,13 @@ class ChunkServer:
             self._is_reporting = True
             every_ns = self._config.report_every
             phase_ns = int(self._sim.stream("pangu.report", self._machine.name).at(0) * every_ns)
-            self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._on_report_due)
+            self.process.call_later((phase_ns - self._sim.now) % every_ns or every_ns, self._on_report_due)
 
     def _report_created(self, epoch: int) -> None:
         """Report a new replica at once if the master has changed since it requested the copy or granted the lease."""
         known_to = self._registration.known_to
         if not known_to:
-            self.process.later(self._config.heartbeat.every, self._report_created, epoch)
+            self.process.call_later(self._config.heartbeat.every, self._report_created, epoch)
         elif known_to != epoch:
             self._report()
 

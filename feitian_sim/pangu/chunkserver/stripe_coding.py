@@ -19,7 +19,7 @@ from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.repair_transfers import RepairTransfers
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.content.stripes import Extents, compute_parity, cut_to_sealed_length, decode_piece
 from feitian_sim.pangu.facts.core import REPAIR, ReplicaExtended
@@ -172,7 +172,7 @@ class StripeCoding:
                 piece = order.stripe.chunks.index(order.chunk)
                 extents = decode_piece(self._code, order.stripe, piece, reads.got)
                 version = order.stripe.versions[piece]
-                self._commit(call, room.disk, version, extents, checksum(extents))
+                self._commit(call, room.disk, version, extents, compute_checksum(extents))
             elif room.unwritten and call in self._rooms:
                 self._write_slices(call, reads)
 
@@ -214,7 +214,7 @@ class StripeCoding:
                 stripe.versions[piece],
                 length_bytes,
                 extents,
-                checksum(extents),
+                compute_checksum(extents),
                 cap_bps,
                 order.epoch,
                 members=stripe.chunks if order.shares_machines else (),
@@ -324,7 +324,7 @@ class StripeCoding:
             on_done=then,
             on_fail=lambda _, reason: self._fail(call, f"the transfer failed: {reason}"),
         )
-        call.streams(flow)
+        call.mark_streaming(flow)
         if request is not None:
             request.flows.append((request.chunk, flow))
         return flow

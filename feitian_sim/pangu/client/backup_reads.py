@@ -48,7 +48,7 @@ class RecentLatencies:
         if len(self._latest) > _REMEMBERED:
             self._sorted.remove(self._latest.popleft())
 
-    def percentile_ns(self, share: float) -> int | None:
+    def get_percentile_ns(self, share: float) -> int | None:
         """The duration that ``share`` of the calls did not exceed; None while there are too few samples."""
         place = int(share * len(self._sorted)) + 1
         return self._sorted[place] if place < len(self._sorted) else None
@@ -110,13 +110,13 @@ class BackupReads:
         if group:
             delay_ns = 2 * max(endpoint.round_trip_ns(address) for address, _ in group.values())
             peers = group if len(tied) == 1 else first
-            race.timers.append(endpoint.owner.timer(delay_ns, self._send, race, tied, peers, True))
+            race.timers.append(endpoint.owner.start_timer(delay_ns, self._send, race, tied, peers, True))
         if self._hedge is not None:
             _, request = next(iter(first.values()))
             race.usual = self._usual.setdefault((len(first), request.length_bytes.bit_length()), RecentLatencies())
-            after_ns = race.usual.percentile_ns(self._hedge)
+            after_ns = race.usual.get_percentile_ns(self._hedge)
             if after_ns is not None:
-                race.timers.append(endpoint.owner.timer(after_ns, self._send_hedged, race, hedged))
+                race.timers.append(endpoint.owner.start_timer(after_ns, self._send_hedged, race, hedged))
         self._send(race, first, group, False)
         return race.ended
 

@@ -30,7 +30,7 @@ from feitian_sim.pangu.client.stragglers import limit_stragglers
 from feitian_sim.pangu.client.via_primary import extend_for_primary
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.blocks import Block, Placed, Preloaded
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.facts.trace import ReplicasAddressed
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
@@ -141,7 +141,7 @@ class BlockChunk:
 
     def write(self, first: int, values: Sequence[bytes], retry: RetryState) -> Steps:
         """Write one block per value, starting at block index ``first``."""
-        yield from self._level(retry)
+        yield from self._sync_replicas(retry)
         self._number += 1
         blocks = tuple([(place, self._create_block(place, value)) for place, value in enumerate(values, first)])
         self._remember(blocks)
@@ -167,7 +167,7 @@ class BlockChunk:
 
     def read(self, first: int, count: int, retry: RetryState) -> Generator[Any, Any, list[bytes]]:
         """Read blocks and return their values; a block that was never written has an empty value."""
-        yield from self._level(retry)
+        yield from self._sync_replicas(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
             found, failed, reason = yield from self._read_one(opened, first, count, retry)
@@ -192,7 +192,7 @@ class BlockChunk:
 
     def list_written(self, retry: RetryState) -> Generator[Any, Any, list[int]]:
         """Return the sorted indexes of all blocks that were ever written."""
-        yield from self._level(retry)
+        yield from self._sync_replicas(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
             request = CompareBlocks(opened.chunk, opened.version, every=True)
@@ -207,7 +207,7 @@ class BlockChunk:
 
     def _create_block(self, place: int, value: bytes) -> Block:
         extent = Extent(self._holder, self._number, place * self._block_bytes, self._block_bytes, value)
-        return Block(extent, checksum((extent,)))
+        return Block(extent, compute_checksum((extent,)))
 
     def _remember(self, blocks: Placed) -> None:
         for place, block in blocks:
@@ -335,7 +335,7 @@ class BlockChunk:
         while self._opened is before:
             yield from self._run_alone(partial(self._change, failed, retry))
 
-    def _level(self, retry: RetryState) -> Steps:
+    def _sync_replicas(self, retry: RetryState) -> Steps:
         """Wait until all replicas have the same blocks."""
         while not self._is_level:
             yield from self._run_alone(partial(self._compare, retry))

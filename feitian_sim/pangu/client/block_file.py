@@ -17,7 +17,7 @@ from typing import Any
 from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.block_chunk import PIECE_BYTES, BlockCalls, BlockChunk
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryState
-from feitian_sim.pangu.facts.trace import BlocksFlushed, BlocksRead, BlocksSent, BlocksWritten, values_of
+from feitian_sim.pangu.facts.trace import BlocksFlushed, BlocksRead, BlocksSent, BlocksWritten, format_block_values
 from feitian_sim.pangu.messages.blocks import BlocksOpened, KeepFile
 from feitian_sim.pangu.messages.master import CloseFile
 
@@ -114,7 +114,7 @@ class BlockFile:
         # A replica that was left behind would not know of another writer.
         yield from self._hold(retry)
         if self._sim.facts.wants(BlocksRead):
-            self._sim.emit(BlocksRead(self._holder, self.path, started_ns, first, values_of(values)))
+            self._sim.emit(BlocksRead(self._holder, self.path, started_ns, first, format_block_values(values)))
         return values
 
     def _write(self, offset: int, values: Sequence[bytes], retry: RetryState) -> Steps:
@@ -122,7 +122,7 @@ class BlockFile:
         self._writes += 1
         number, first, done, name = self._writes, offset // self.block_bytes, 0, self._holder
         if self._sim.facts.wants(BlocksSent):
-            self._sim.emit(BlocksSent(name, self.path, number, first, values_of(values)))
+            self._sim.emit(BlocksSent(name, self.path, number, first, format_block_values(values)))
         for chunk, place, count in self._split_range(first, len(values)):
             yield from chunk.write(place, values[done : done + count], retry)
             done += count

@@ -17,7 +17,7 @@ from feitian_sim.kuafu import CallError, CallFailed, Endpoint
 from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
 from feitian_sim.pangu.client.group_states import GroupStates
 from feitian_sim.pangu.client.retry import RetryState
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.messages.blocks import BlocksRead, ReadBlocks
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import ChunkPlace
@@ -73,7 +73,11 @@ class ReadPath:
 
     def rank(self, servers: Sequence[int]) -> list[int]:
         """Return the servers in the selector's order, with recently failed servers last."""
-        distance, machines, here = self._datacenter.network.distance, self._datacenter.machines, self._endpoint.machine
+        distance, machines, here = (
+            self._datacenter.network.compute_distance,
+            self._datacenter.machines,
+            self._endpoint.machine,
+        )
         replicas, now_ns = [Replica(server, distance(here, machines[server])) for server in servers], self._sim.now
         ranked = order_servers(self._selector, replicas, now_ns, self._stream) if replicas else []
         if avoided := self._suspects.list_suspects(now_ns):
@@ -82,7 +86,7 @@ class ReadPath:
 
     def find_max_distance(self, servers: Sequence[int]) -> int:
         """Return the network distance from this client to the farthest of ``servers``."""
-        distance = self._datacenter.network.distance
+        distance = self._datacenter.network.compute_distance
         return max((distance(self._endpoint.machine, self._datacenter.machines[server]) for server in servers), default=0)
 
     def skip_dead(self, place: ChunkPlace, servers: list[int], failed: int, retry: RetryState) -> Steps:
@@ -142,7 +146,7 @@ class ReadPath:
         self._suspects.clear(server)
         if isinstance(reply, PullRefused):
             return f"{self._address_of(server)}: {reply.reason}"
-        if checksum(reply.extents) == reply.crc:
+        if compute_checksum(reply.extents) == reply.crc:
             return ""
         self._on_damage(chunk, server)
         return f"the bytes from {self._address_of(server)} do not match their checksum"

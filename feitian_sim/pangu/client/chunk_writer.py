@@ -22,7 +22,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client.lease_renewal import LeaseRenewal
 from feitian_sim.pangu.client.retry import PanguError, RetryState
 from feitian_sim.pangu.config.cell import ClientConfig
-from feitian_sim.pangu.content.extents import Extent, total_bytes
+from feitian_sim.pangu.content.extents import Extent, sum_extent_bytes
 from feitian_sim.pangu.messages.chunks import (
     CommitWrite,
     OpenWrite,
@@ -67,7 +67,7 @@ class WritePath:
         self, target: Leased, extents: tuple[Extent, ...], retry: RetryState, renewal: LeaseRenewal
     ) -> Generator[Any, Any, Pushed]:
         """Append ``extents`` to the chunk. Failures of chunk servers are returned, never raised."""
-        length_bytes = total_bytes(extents)
+        length_bytes = sum_extent_bytes(extents)
         primary, *others = (self._address_of(server) for server in target.servers)
         yield from renewal.renew_if_due(retry)
         pipeline = WritePipeline()
@@ -105,7 +105,7 @@ class WritePath:
         """Wait for the outcome of :meth:`_start_flows`, and renew the lease meanwhile."""
         while renewal.due_ns is not None and not ended.triggered:
             due = CallEvent(self._sim)
-            timer = self._endpoint.owner.timer(max(0, renewal.due_ns - self._sim.now), due.arrived, None)
+            timer = self._endpoint.owner.start_timer(max(0, renewal.due_ns - self._sim.now), due.arrived, None)
             ended.callbacks.append(due.arrived)
             yield due
             timer.cancel()
@@ -155,7 +155,7 @@ class WritePath:
         ]
         return flows, answer
 
-    def servers_at(self, target: Leased, addresses: tuple[str, ...]) -> tuple[int, ...]:
+    def select_servers(self, target: Leased, addresses: tuple[str, ...]) -> tuple[int, ...]:
         """Return the indexes of the chunk's replica servers that have these addresses."""
         return tuple(server for server in target.servers if self._address_of(server) in addresses)
 

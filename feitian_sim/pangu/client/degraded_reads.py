@@ -29,7 +29,7 @@ from feitian_sim.pangu.client.parallel import await_outcome, run_in_parallel
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.via_primary import query_primary
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import Extent, checksum, total_bytes
+from feitian_sim.pangu.content.extents import Extent, compute_checksum, sum_extent_bytes
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.content.stripes import decode_piece
 from feitian_sim.pangu.facts.stripes import DegradedRead
@@ -84,7 +84,7 @@ class CodedReads:
         sources: dict[int, tuple[int, ...]] = {}
         for piece in absent:
             more = self._list_unread_pieces(stripe, piece, missing, list(spans))
-            reads = None if more is None else stripe.reads(self._code, piece, missing, [*spans, *more])
+            reads = None if more is None else stripe.choose_reads(self._code, piece, missing, [*spans, *more])
             if reads is None:
                 return {}
             sources[piece], (start, end) = reads, ranges[piece]
@@ -278,7 +278,7 @@ class CodedReads:
                     PieceReads(self._path.sender, self._address_of, stripe, requests, timeout_ns, done.arrived)
                     reads, ended = (yield retry.limit_wait(done, self._deadline_ns)), wanted
                 else:
-                    first = self._address_reads(stripe, request, wanted)
+                    first = self._build_reads(stripe, request, wanted)
                     replies = yield self._race(
                         backups=backups,
                         stripe=stripe,
@@ -305,7 +305,7 @@ class CodedReads:
         retry: RetryState,
     ) -> CallEvent:
         """Read ``piece`` itself, or the fragments that decode it with those in ``got``; others are the backups."""
-        addressed = partial(self._address_reads, stripe, request)
+        addressed = partial(self._build_reads, stripe, request)
 
         def list_sound(replies: Replies) -> list[int]:
             return [*got, *Pieces(stripe, {source: replies[source] for source in replies if source != piece}).got]
@@ -336,20 +336,20 @@ class CodedReads:
         )
         return retry.limit_wait(race, self._deadline_ns)
 
-    def _address_reads(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
+    def _build_reads(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
         return {source: (self._address_of(stripe.servers[source]), request(source)) for source in sources}
 
     def _suffice(self, stripe: StripePlace, piece: int, sources: Collection[int]) -> bool:
         """Whether ``piece`` can be decoded from these fragments."""
         absent = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in sources)
-        return stripe.reads(self._code, piece, absent) is not None
+        return stripe.choose_reads(self._code, piece, absent) is not None
 
     def _list_unread_pieces(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
         """Return the stripe fragments still to be read besides ``got``, or None if too few are available."""
         near = self._path.rank([server for server in stripe.servers if server != NONE])
         order = [*got, *(index for server in near for index, holder in enumerate(stripe.servers) if holder == server)]
         suspect = stripe.on(self._suspects.list_suspects(self._sim.now)) & ~mask_of(got)
-        reads = stripe.reads(self._code, piece, missing | suspect, order) or stripe.reads(
+        reads = stripe.choose_reads(self._code, piece, missing | suspect, order) or stripe.choose_reads(
             self._code, piece, missing, order
         )
         return None if reads is None else [source for source in reads if source not in got]
@@ -361,7 +361,11 @@ def _build_reply(
     """Return what a server would reply to ``request`` if its chunk held ``extents``."""
     start_bytes, size_bytes = 0, request.length_bytes
     if records:
-        start_bytes, extents, _ = StoredExtents(extents).part(request.offset_bytes, request.offset_bytes + size_bytes)
-        size_bytes = total_bytes(extents)
+        start_bytes, extents, _ = StoredExtents(extents).select_range(
+            request.offset_bytes, request.offset_bytes + size_bytes
+        )
+        size_bytes = sum_extent_bytes(extents)
     length_bytes = stripe.lengths[stripe.chunks.index(place.chunk)]
-    return ChunkPulled(place.version, length_bytes, extents, checksum(extents), size_bytes, offset_bytes=start_bytes)
+    return ChunkPulled(
+        place.version, length_bytes, extents, compute_checksum(extents), size_bytes, offset_bytes=start_bytes
+    )

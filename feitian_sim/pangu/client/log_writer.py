@@ -29,9 +29,9 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryState
 from feitian_sim.pangu.client.stragglers import limit_stragglers
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.facts.core import SERVICES, Operation
-from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, LogRecordAcknowledged, content_of
+from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, LogRecordAcknowledged, format_content
 from feitian_sim.pangu.messages.chunks import AppendLog, AppendRefused, LogAppended
 from feitian_sim.pangu.messages.master import ChunkCreated, ExtendLog, SealLog
 from feitian_sim.pangu.reads.suspects import SuspectList
@@ -51,7 +51,7 @@ class _Append:
 
     def __init__(self, extent: Extent, ended: Ended, started_ns: int) -> None:
         self.extent = extent
-        self.crc = checksum((extent,))
+        self.crc = compute_checksum((extent,))
         self.end_bytes = 0
         self.ended = ended
         self.started_ns = started_ns
@@ -230,7 +230,7 @@ class LogWriter:
         chunk, extent = self._chunk, append.extent
         self._acknowledged.on_issued(chunk.chunk, (extent,))
         if self._sim.facts.wants(BytesSent):
-            self._sim.emit(BytesSent(self.name, chunk.chunk, content_of((extent,))))
+            self._sim.emit(BytesSent(self.name, chunk.chunk, format_content((extent,))))
         message = AppendLog(chunk.chunk, chunk.version, self._sent_bytes, extent, append.crc)
         self._sent_bytes = append.end_bytes = self._sent_bytes + extent.length_bytes
         self._sent.append(append)
@@ -245,7 +245,7 @@ class LogWriter:
                 calls[server].behind = self._calls[-1][1][server].number
         self._calls.append((append.end_bytes, calls))
         if self._watch is None:
-            self._watch = self._endpoint.owner.timer(self._slow_ns, self._check, chunk.chunk)
+            self._watch = self._endpoint.owner.start_timer(self._slow_ns, self._check, chunk.chunk)
 
     def _on_reply(self, reply: LogAppended | AppendRefused) -> None:
         """Handle a replica's reply to an append, and acknowledge the appends that enough replicas now hold."""
@@ -305,7 +305,7 @@ class LogWriter:
                 self._suspects.suspect((server,), now_ns)
                 self._on_replica_failed(server, "a replica is too slow")
         if next_ns < _NEVER:
-            self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._check, chunk)
+            self._watch = self._endpoint.owner.start_timer(next_ns - now_ns, self._check, chunk)
 
     def _find_last_progress_ns(self, server: int) -> int:
         """Return when a replica that lacks appends last answered, or the first of these appends last moved."""
@@ -328,10 +328,10 @@ class LogWriter:
             extent, start_bytes = append.extent, append.end_bytes - append.extent.length_bytes
             self._acknowledged.on_acknowledged(self.path, chunk.chunk, (extent,))
             if self._sim.facts.wants(BytesAcknowledged):
-                content = content_of((extent,))
+                content = format_content((extent,))
                 self._sim.emit(BytesAcknowledged(self.name, chunk.chunk, start_bytes, content))
             if self._sim.facts.wants(LogRecordAcknowledged):
-                offset_bytes, content = chunk.offset_bytes + start_bytes, content_of((extent,))
+                offset_bytes, content = chunk.offset_bytes + start_bytes, format_content((extent,))
                 self._sim.emit(LogRecordAcknowledged(self.name, self.path, offset_bytes, content))
             append.ended(chunk.offset_bytes + start_bytes, None)
         if self._retry is not None:

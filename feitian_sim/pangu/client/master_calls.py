@@ -39,7 +39,7 @@ class MasterCalls:
                 reply = yield answer
             except CallFailed as error:
                 updates = CallEvent(self._sim)
-                self._finder.at_next_move(partial(updates.arrived, None))
+                self._finder.notify_on_leader_change(partial(updates.arrived, None))
                 # A new client first has to look up the master's address. That is not an outage.
                 is_lookup = not self._finder.is_resolved and retry.retries < _LOOKUP_WAITS
                 yield from retry.wait(

@@ -16,9 +16,9 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.parallel import run_in_parallel
 from feitian_sim.pangu.client.retry import PanguRejected, RetryState
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import CONTINUED, Extent, total_bytes
+from feitian_sim.pangu.content.extents import CONTINUED, Extent, sum_extent_bytes
 from feitian_sim.pangu.content.stripe_units import count_bytes_before
-from feitian_sim.pangu.facts.trace import ChunkRead, content_of
+from feitian_sim.pangu.facts.trace import ChunkRead, format_content
 from feitian_sim.pangu.messages.chunks import ChunkPulled
 from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
 from feitian_sim.pangu.messages.stripes import StripePlace
@@ -87,7 +87,7 @@ class ReadOperations:
             pulled = yield from self._read_range(path, *rest, retry, records=True)
             whole, _ = _join([*extents, *(extent for got in pulled for extent in got.extents)])
         records += whole
-        return total_bytes(whole)
+        return sum_extent_bytes(whole)
 
     def _read_range(
         self, path: str, offset: int, length: int | None, retry: RetryState, *, records: bool
@@ -249,7 +249,7 @@ class ReadOperations:
                 if not self._acknowledged.is_right(place.chunk, extents, () if records else promised, whole=not records):
                     self._on_wrong(path, place.chunk)
                 if self._sim.facts.wants(ChunkRead):
-                    content, end = content_of(extents), skip + wanted if records and wanted >= 0 else -1
+                    content, end = format_content(extents), skip + wanted if records and wanted >= 0 else -1
                     self._sim.emit(ChunkRead(self._name, path, place.chunk, started_ns, content, got.offset_bytes, end))
                 return got
             fresh, known, fetched = True, None, None
@@ -274,7 +274,7 @@ def _join(extents: Sequence[Extent]) -> tuple[list[Extent], tuple[int, int] | No
 
 def _drop_truncated_record(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
     """Drop the last record if truncating the chunk to ``left_bytes`` has cut it short."""
-    if got.offset_bytes + total_bytes(got.extents) <= left_bytes:
+    if got.offset_bytes + sum_extent_bytes(got.extents) <= left_bytes:
         return got
     return replace(got, extents=got.extents[:-1])
 

@@ -126,10 +126,10 @@ class RetryState:
         if since_ns is None:
             self._pause_ns = self._policy.backoff_ns(self._streak, self._pause_ns)
             if self._sim.now + self._pause_ns >= self._until_ns:
-                raise self._time_out(reason)
+                raise self._report_timeout(reason)
         else:
             self.record_failure(since_ns)
-            self._pause_ns = self._next_attempt(reason, self._streak)
+            self._pause_ns = self._plan_retry_pause_ns(reason, self._streak)
         self.retries += 1
         pause = self._sim.timeout(self._pause_ns)
         yield pause if sooner is None else pause | sooner
@@ -142,7 +142,7 @@ class RetryState:
         Raises :class:`PanguError` if the policy allows none.
         """
         self.record_failure(since_ns)
-        self._next_attempt(reason, 0)
+        self._plan_retry_pause_ns(reason, 0)
         self._check_circuit()
 
     def reopen(self, since_ns: int, reason: str) -> Steps:
@@ -153,16 +153,16 @@ class RetryState:
         else:
             self.fail_over(since_ns, reason)
 
-    def _next_attempt(self, reason: str, streak: int) -> int:
+    def _plan_retry_pause_ns(self, reason: str, streak: int) -> int:
         self._failures += 1
         self._policy.failed(self._sim.now)
         pause_ns = self._policy.pause_ns(self._sim.now, self._until_ns, self._failures, self._pause_ns, streak=streak)
         if pause_ns is None:
-            raise self._time_out(reason)
+            raise self._report_timeout(reason)
         self._counters.count_retry(self._sim, is_of_workload=self._load not in ("", SERVICES))
         return pause_ns
 
-    def _time_out(self, reason: str) -> PanguError:
+    def _report_timeout(self, reason: str) -> PanguError:
         self._policy.config.report_timeout(self._sim, "pangu", self._until_ns)
         return PanguError(reason)
 

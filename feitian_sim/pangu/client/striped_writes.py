@@ -23,7 +23,7 @@ from feitian_sim.pangu.client.parallel import await_outcome, run_in_parallel
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.via_primary import query_primary
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import CONTINUED, Extent, checksum, total_bytes
+from feitian_sim.pangu.content.extents import CONTINUED, Extent, compute_checksum, sum_extent_bytes
 from feitian_sim.pangu.content.stripes import Extents, compute_parity
 from feitian_sim.pangu.dataset import cut
 from feitian_sim.pangu.messages.master import Cloned, Done
@@ -132,9 +132,9 @@ class StripedWrites:
         requests = {
             piece: WritePiece(
                 chunk=stripe.chunks[piece],
-                length_bytes=total_bytes(extents),
+                length_bytes=sum_extent_bytes(extents),
                 extents=extents,
-                crc=checksum(extents),
+                crc=compute_checksum(extents),
                 members=stripe.chunks if stripe.shares_machines else (),
                 traffic_class=self._traffic_class,
                 flows=retry.progress.flows,
@@ -143,7 +143,7 @@ class StripedWrites:
             if stripe.servers[piece] != stored[piece]
         }
         if self._config.client.via_primary and requests:
-            size_bytes = sum(map(total_bytes, pieces[: self._code.data_count]))
+            size_bytes = sum(map(sum_extent_bytes, pieces[: self._code.data_count]))
             forward = ForwardWrites(requests, stripe.servers, size_bytes, self._traffic_class)
             replies = yield from self._send_to_primary(forward, stripe.primary_piece, retry)
         else:

@@ -24,8 +24,8 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, RetryState
 from feitian_sim.pangu.client.striped_writes import StripedWrites
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.content.extents import Extent, total_bytes
-from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, WriteCompleted, content_of
+from feitian_sim.pangu.content.extents import Extent, sum_extent_bytes
+from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, WriteCompleted, format_content
 from feitian_sim.pangu.messages.chunks import WriteCommitted
 from feitian_sim.pangu.messages.master import AddChunk, CreateFile, CreateFileWithChunk, Leased, LeaseLast, SealChunk
 from feitian_sim.pangu.messages.stripes import AddStripe
@@ -129,7 +129,7 @@ class WriteOperations:
 
         started_ns = retry.now_ns
         for data in stripes.cut(records):
-            request = AddStripe(path, token, len(safe), tuple(map(total_bytes, data)), self._writer)
+            request = AddStripe(path, token, len(safe), tuple(map(sum_extent_bytes, data)), self._writer)
             chunks = yield from stripes.write(request, data, retry, partial(issue, data))
             safe += zip(chunks, data, strict=False)
             ends = zip_longest(chunks, request.lengths, fillvalue=request.lengths[0])
@@ -143,13 +143,13 @@ class WriteOperations:
         safe: list[tuple[int, Extents]] = []
         for position, requests in enumerate(chunks):
             extents = tuple([extent for each in requests for extent in each])
-            length = total_bytes(extents)
+            length = sum_extent_bytes(extents)
             chunk = yield from self._write_chunk(replace(request, expected_bytes=length), requests, retry)
             safe.append((chunk, extents))
             request = AddChunk(path, position + 1, self._writer, finished=chunk, length_bytes=length)
         yield from self._master.query(SealChunk(path, chunk, length), retry)
         for chunk, extents in safe:
-            self._emit_completed([(chunk, total_bytes(extents))], self._config.min_replicas)
+            self._emit_completed([(chunk, sum_extent_bytes(extents))], self._config.min_replicas)
             self._acknowledge(path, chunk, 0, extents)
 
     def _write_chunk(
@@ -178,7 +178,7 @@ class WriteOperations:
             has_failed = True
             retry.progress.measure()
             retry.progress.done_bytes = start_bytes
-            failed = tuple(self._path.servers_at(target, outcome.failed))
+            failed = tuple(self._path.select_servers(target, outcome.failed))
             self._suspects.suspect(failed, retry.now_ns)
             if not self._config.client.avoid:
                 excluded += failed
@@ -194,7 +194,7 @@ class WriteOperations:
             outcome = yield from self._path.push(target, extents, retry, renewal)
             if not isinstance(outcome, WriteCommitted):
                 break
-            retry.progress.complete_step(total_bytes(extents))
+            retry.progress.complete_step(sum_extent_bytes(extents))
         return outcome
 
     def append(self, path: str, size_bytes: int, retry: RetryState) -> Steps:
@@ -206,7 +206,7 @@ class WriteOperations:
         full = -1
         while True:
             since_ns = retry.now_ns
-            target = yield from self._lease(path, full, retry)
+            target = yield from self._acquire_lease(path, full, retry)
             self._issue(target.chunk, extents)
             outcome = yield from self._path.push(target, extents, retry, self._plan_renewal(path, target))
             if isinstance(outcome, WriteCommitted):
@@ -218,7 +218,7 @@ class WriteOperations:
             if outcome.full:
                 full = target.chunk
             else:
-                self._suspects.suspect(self._path.servers_at(target, outcome.failed), retry.now_ns)
+                self._suspects.suspect(self._path.select_servers(target, outcome.failed), retry.now_ns)
                 yield from retry.wait(since_ns, outcome.reason)
 
     def _plan_renewal(self, path: str, target: Leased) -> LeaseRenewal:
@@ -237,7 +237,7 @@ class WriteOperations:
     def _issue(self, chunk: int, extents: Extents) -> None:
         self._acknowledged.on_issued(chunk, extents)
         if self._sim.facts.wants(BytesSent):
-            self._sim.emit(BytesSent(self._name, chunk, content_of(extents)))
+            self._sim.emit(BytesSent(self._name, chunk, format_content(extents)))
 
     def _emit_completed(self, ends: Iterable[tuple[int, int]], minimum: int) -> None:
         if self._sim.facts.wants(WriteCompleted):
@@ -246,14 +246,14 @@ class WriteOperations:
     def _acknowledge(self, path: str, chunk: int, offset_bytes: int, extents: Extents) -> None:
         self._acknowledged.on_acknowledged(path, chunk, extents)
         if self._sim.facts.wants(BytesAcknowledged):
-            self._sim.emit(BytesAcknowledged(self._name, chunk, offset_bytes, content_of(extents)))
+            self._sim.emit(BytesAcknowledged(self._name, chunk, offset_bytes, format_content(extents)))
 
-    def _lease(self, path: str, full: int, retry: RetryState) -> Generator[Any, Any, Leased]:
-        known = self._leases.get(path)
+    def _acquire_lease(self, path: str, full: int, retry: RetryState) -> Generator[Any, Any, Leased]:
+        cached = self._leases.get(path)
         # The primary ends its lease early by the maximum drift, and by as much again if its clock is fast.
         margin_ns = 2 * self._config.lease * self._config.log.drift_ppm // 1_000_000
-        if known is not None and known.until_ns - margin_ns > retry.now_ns:
-            return known
+        if cached is not None and cached.until_ns - margin_ns > retry.now_ns:
+            return cached
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
         preferred = replace(anywhere, exclude=self._suspects.list_suspects(retry.now_ns))
         leased: Leased = yield from self._master.query(preferred, retry, anywhere)

@@ -31,19 +31,19 @@ from feitian_sim.kernel import (
     SizeDistribution,
     Stream,
     StrictModel,
-    written,
+    mark_as_text,
 )
 from feitian_sim.kernel.settings.knobs import Cost, IfDefault, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import keep_defaults
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, create_client_field
 from feitian_sim.pangu.config.dispatch import compute_periodic_wait_ns
 from feitian_sim.pangu.config.listed_groups import ListedGroups
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.crush.map_file import ImportedPools, MapFile
-from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
-from feitian_sim.pangu.redundancy.custom import custom_code_from
+from feitian_sim.pangu.redundancy import Redundancy, Replication, parse_redundancy
+from feitian_sim.pangu.redundancy.custom import resolve_custom_code
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 
@@ -58,18 +58,18 @@ _PLACEMENTS = IfDefault(
 )
 
 
-def _scheme_from(value: str | dict[str, Any]) -> Redundancy:
-    return redundancy_from(value) if isinstance(value, str) else custom_code_from(value)
+def _parse_scheme(value: str | dict[str, Any]) -> Redundancy:
+    return parse_redundancy(value) if isinstance(value, str) else resolve_custom_code(value)
 
 
 class HeartbeatConfig(StrictModel):
     """Heartbeats of chunk servers, and the timeout after which a server is declared dead."""
 
     every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
-        default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
+        default=mark_as_text("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
     )
     timeout: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("15m"),
+        default=mark_as_text("15m"),
         gt=0,
         description="Silence after which a server is dead; default 15m. Source: Ford et al., OSDI 2010: GFS waits "
         "15 minutes, within which 90 % of outages end.",
@@ -80,7 +80,7 @@ class HeartbeatConfig(StrictModel):
         "than pangu.heartbeat.timeout but not later; default fixed-timeout. Source: HDFS, MSST 2010, sec. 2.",
     )
     scan: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="The master checks for silent servers at multiples of this; or half-timeout: half of what the "
         "timeout leaves after ten heartbeats, as in HDFS; default 1s. Source: a fraction of the heartbeat, so that "
@@ -107,7 +107,7 @@ class HeartbeatConfig(StrictModel):
 
     @field_validator("scan", mode="wrap")
     @classmethod
-    def _follows_the_timeout(cls, given: Any, validate: ValidatorFunctionWrapHandler, info: ValidationInfo) -> int:
+    def _resolve_scan_interval(cls, given: Any, validate: ValidatorFunctionWrapHandler, info: ValidationInfo) -> int:
         if given != "half-timeout":
             scan_ns: int = validate(given)
             return scan_ns
@@ -165,7 +165,7 @@ class RepairConfig(ThrottleConfig):
         "counts dfs.namenode.replication.max-streams on the sender of a replica, and on the target of a rebuild.",
     )
     dispatch_cost: Annotated[Duration, Times(0, 2), Acts.PAUSE] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Mean time for which a repair or move occupies its slots without moving bytes, beyond its messages "
         "and seeks; default 0s. Source: set by the presets: Ceph sleeps after each object, HDFS waits for a heartbeat, "
         "and gfs has a fitted 1.9s.",
@@ -179,7 +179,7 @@ class RepairConfig(ThrottleConfig):
         examples=["4MiB"],
     )
     map_interval: Annotated[Duration, OneOf("100ms", "1s")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Shortest time between two maps of the cluster, in time units. Each backfilled placement group "
         "changes the map twice, and after each map a primary pays dispatch_cost for each of its waiting groups. A "
         "backfill also pays it three times to begin and end; default 0s: neither is paid. Source: Ceph's "
@@ -199,7 +199,7 @@ class RepairConfig(ThrottleConfig):
         "unit); default false. Source: a DataNode of HDFS gets its copies in the reply to its heartbeat.",
     )
     delay: Annotated[Duration, OneOf("20ms", "200ms"), Acts.PAUSE] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="From finding that a replica is missing to restoring it, see also delays_last_copy; in time "
         "units; default 0s. Source: the timer of 15 minutes of GFS (Ford et al., OSDI 2010) lies in heartbeat.timeout; "
         "this one also covers disks.",
@@ -242,7 +242,7 @@ class RepairConfig(ThrottleConfig):
         "repair yields to the foreground.",
     )
     retry_after: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="A chunk that could not be repaired is tried again after this, or as soon as a server of the failed "
         "copy is declared dead; default 30s. Source: ten heartbeats.",
@@ -296,7 +296,7 @@ class CodingConfig(StrictModel):
         examples=["4KiB", "1MiB"],
     )
     delay: Annotated[Duration, Times(0.25, 2), Acts.PAUSE, WaitsWith("pangu.code")] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
         "units; default 5m. Source: own assumption: short-lived files are gone by then; Azure codes sealed extents "
         "lazily (Huang et al., ATC 2012).",
@@ -308,13 +308,13 @@ class CodingConfig(StrictModel):
         "own assumption: about 1 GB/s of data at the default rate.",
     )
     rate: Annotated[Bandwidth, Times(2, 8), Acts.THROTTLE] = Field(
-        default=written("100MB/s"),
+        default=mark_as_text("100MB/s"),
         gt=0,
         description="Bandwidth limit of all reads of one stripe, and then of its writes; default 100MB/s. Source: "
         "two clones at pangu.repair.rate.",
     )
     core_rate: Annotated[Bandwidth, Basis.MEASURED] = Field(
-        default=written("8GB/s"),
+        default=mark_as_text("8GB/s"),
         gt=0,
         description="Input that one core encodes or decodes, also for repairs and degraded reads, in bandwidth units; "
         "default 8GB/s. Source: ISA-L with AVX2 encodes 6+3 at 8.4 GB/s (ceph/ceph, pull request 59494).",
@@ -334,13 +334,13 @@ class DrainConfig(ThrottleConfig):
     """Draining and decommissioning: how servers are emptied, and how much load that may cause."""
 
     retry_after: Annotated[Duration, Times(0.25, 0.5), WaitsWith("operations", "dayu")] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="A chunk that could not be moved is retried after this; default 30s. Source: "
         "dfs.namenode.decommission.interval of HDFS.",
     )
     linger: Annotated[Duration, Times(0.25, 0.5), WaitsWith("operations", "dayu")] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
         "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.location_cache_ttl.",
     )
@@ -363,7 +363,7 @@ class DatasetConfig(StrictModel):
         "(ratio), as in 70%. Machines that join during the run do not count; default: bytes gives the size.",
     )
     file_size: SizeDistribution = Field(
-        default=written("1GiB"), description="Size of each file: a size or a distribution; default 1GiB."
+        default=mark_as_text("1GiB"), description="Size of each file: a size or a distribution; default 1GiB."
     )
     filled_by: str | dict[str, Any] | None = Field(
         default=None,
@@ -390,14 +390,14 @@ class FullAtConfig(StrictModel):
     """The fills at which a disk takes no more data. The dataset may start above them."""
 
     copies: Annotated[Ratio, IfDefault("90%")] = Field(
-        default=written("100%"),
+        default=mark_as_text("100%"),
         gt=0,
         le=1,
         description="No repair, drain or rebalancing fills a disk beyond this (ratio); default 100%. Source: state "
         "yours; Ceph's backfillfull_ratio is 90%.",
     )
     writes: Annotated[Ratio, IfDefault("95%")] = Field(
-        default=written("100%"),
+        default=mark_as_text("100%"),
         gt=0,
         le=1,
         description="No write of a client fills a disk beyond this (ratio); default 100%. Source: state yours; Ceph's "
@@ -414,7 +414,7 @@ class ScrubConfig(StrictModel):
     """Reading all replicas in the background, to find damage."""
 
     every: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.INDEPENDENT] = Field(
-        default=written("14d"),
+        default=mark_as_text("14d"),
         gt=0,
         description="Each replica is checked once in this time; default 14d. Source: HDFS, MSST 2010, sec. 5.",
     )
@@ -423,43 +423,43 @@ class ScrubConfig(StrictModel):
 class ClientConfig(ClientPolicyConfig):
     """Clients: their deadlines and retries."""
 
-    deadline: Duration = client_key(
+    deadline: Duration = create_client_field(
         "deadline",
         "10m",
         "above every restart simulated",
         note="Writes to logs and blocks notice it only when they change replicas, after their slow_after.",
     )
-    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = client_key(
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = create_client_field(
         "attempt_timeout",
         None,
         "call_deadline and data_deadline apply",
         note="It shortens both of those; a read that then goes to another replica is a further attempt.",
     )
-    attempts: int | None = client_key(
+    attempts: int | None = create_client_field(
         "attempts",
         None,
         "own assumption: the deadline ends the retries",
         note="Each request after a timeout, a rejection or damaged data is a further attempt, also at another replica, "
         "so 1 rules out failover; hedged and tied requests are not attempts.",
     )
-    backoff_max: Annotated[Duration, Recovery.WAITS] = client_key("backoff_max", "10s", "gRPC's order")
+    backoff_max: Annotated[Duration, Recovery.WAITS] = create_client_field("backoff_max", "10s", "gRPC's order")
     call_deadline: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
+        default=mark_as_text("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
     data_deadline: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
         "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
     )
     avoid: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         description="A server that did not answer is excluded from writes and tried last in reads for this long; with "
         "0s, only from the write that it has failed; default 60s. Source: a lease, within which the master finds it "
         "silent; HDFS-13571 for the mechanism.",
     )
     location_cache_ttl: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         description="How long a client caches the locations of a file's chunks; default 60s. Source: GFS, sec. "
         "2.3: until the information expires; for how long is not published, a lease's time is assumed.",
     )
@@ -500,12 +500,12 @@ class RequestConfig(StrictModel):
     """
 
     read_cost: Annotated[Duration, Cost()] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Between a read request and the first byte, in time units; default 0s. Source: to be fitted to a "
         "system that is measured; about 80ms for 4 MB on the servers of GFS, SOSP 2003, sec. 6.1.",
     )
     write_cost: Annotated[Duration, Cost()] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Of each write request at the primary, within its turn, so that requests for one chunk pay one "
         "after the other, in time units; default 0s. Source: as read_cost; about 75ms for 1 MB there.",
     )
@@ -522,7 +522,7 @@ class LogFileConfig(StrictModel):
         "(Li et al., FAST 2023).",
     )
     slow_after: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY] = Field(
-        default=written("300ms"),
+        default=mark_as_text("300ms"),
         gt=0,
         description="A replica with pending appends that is silent this long is dropped: the log continues in a new "
         "chunk without it; in time units; default 300ms. Source: dfs.datanode.slow.io.warning.threshold.ms of HDFS.",
@@ -537,14 +537,14 @@ class BlockFileConfig(StrictModel):
     """Random access files: reads and writes of blocks anywhere, by one client at a time."""
 
     slow_after: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="A replica that has been silent for this long is excluded and replaced; a flush has as long for "
         "each MiB; in time units; default 1s. Source: own assumption: above the queue of a busy disk, since a new "
         "replica costs a copy of the chunk.",
     )
     unflushed: Annotated[Size, Threshold("4KiB", "256KiB")] = Field(
-        default=written("16MiB"),
+        default=mark_as_text("16MiB"),
         gt=0,
         description="A client that has written this much to a chunk since the last flush flushes it itself, in size "
         "units; default 16MiB. Source: own assumption: some tenths of a second of a disk's time.",
@@ -557,7 +557,7 @@ class BlockFileConfig(StrictModel):
         "unstable and stable writes.",
     )
     write_cpu: Annotated[Duration, Cost(), Acts.COST] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="CPU time of a write of up to kuafu.bulk_above on each replica, beyond kuafu.cpu_per_message and on "
         "the same threads, in time units; default 0s. Source: to be fitted, as in the preset ceph-nvme.",
     )
@@ -567,7 +567,7 @@ class SurveyConfig(StrictModel):
     """Settings for the survey, a static analysis of the dataset's initial placement."""
 
     bursts: tuple[Ratio | int, ...] = Field(
-        default=(written("1%"), 3, 4, 5, 10, 20, 50),
+        default=(mark_as_text("1%"), 3, 4, 5, 10, 20, 50),
         min_length=1,
         description="Servers that fail for good at one time: shares of all, or counts; the first is shown in tables; "
         "default 1%, then 3 to 50. Source: Cidon et al., ATC 2013: 0.5 to 1 % do not return after a power outage.",
@@ -592,7 +592,7 @@ class SurveyConfig(StrictModel):
         examples=["new"],
     )
 
-    def failures(self, servers: int) -> tuple[int, ...]:
+    def list_failure_counts(self, servers: int) -> tuple[int, ...]:
         """Return the distinct numbers of simultaneous server failures to analyse, up to the cluster size."""
         counts = [burst if isinstance(burst, int) else max(1, round(burst * servers)) for burst in self.bursts]
         return tuple(dict.fromkeys(count for count in counts if count <= servers))
@@ -609,32 +609,32 @@ class MasterLogConfig(ReplogConfig):
     )
 
 
-def _master_log() -> MasterLogConfig:
+def _create_master_log_config() -> MasterLogConfig:
     """Return the default configuration of the masters' log, whose leader is elected through Nuwa.
 
     Standby masters need not learn at once that a record is committed: the next record usually carries that information,
     and a new leader finds out by itself. An HDFS standby reads the journal once a minute (dfs.ha.tail-edits.period).
     """
-    return MasterLogConfig(self_elect=False, announce_after=written("1s"))
+    return MasterLogConfig(self_elect=False, announce_after=mark_as_text("1s"))
 
 
 class MasterElectionConfig(StrictModel):
     """Election of the active master."""
 
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("4s"),
+        default=mark_as_text("4s"),
         gt=0,
         description="Session timeout in Nuwa, after which a master is replaced; default 4s. Source: the shortest session "
         "of ZooKeeper at its usual tick (2s); Mesos, NSDI 2011, sec. 6.5, fails its masters over in 4 to 8s this way.",
     )
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="An elected master that does not lead the log yet tries again after this; default 1s. Source: "
         "several elections of the log, each of some hundred milliseconds.",
     )
     resign_after: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="An elected master that cannot lead the log resigns after this; default 5s. Source: "
         "about a session, so that one that reaches Nuwa but no quorum of masters holds the cell up no longer than a "
@@ -653,7 +653,7 @@ class HotConfig(StrictModel):
         "default 10. Source: mapreduce.client.submit.file.replication of Hadoop, for files that every task reads.",
     )
     window: Annotated[Duration, Times(0.5, 2), Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="A server counts the reads of a chunk over this, in time units; default 5s. Source: own assumption: "
         "some reads of a chunk one after the other, so that a burst of a few is none.",
@@ -665,7 +665,7 @@ class HotConfig(StrictModel):
         "Source: a disk of 150 MB/s reads 11 chunks of 64 MiB in 5s.",
     )
     idle: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         gt=0,
         description="A temporary copy that was not read for this long is dropped, in time units; default 60s. Source: "
         "as pangu.client.location_cache_ttl, so that a client with its location cached finds it.",
@@ -678,7 +678,7 @@ class HotConfig(StrictModel):
         "Source: own assumption: all readers win by it, and at an equal share it comes when they have all read.",
     )
     rate: Annotated[Bandwidth, Acts.THROTTLE] = Field(
-        default=written("100MB/s"),
+        default=mark_as_text("100MB/s"),
         gt=0,
         description="Bandwidth limit for making one temporary copy; default 100MB/s. Source: twice "
         "pangu.repair.rate: it helps for as long as the chunk is read.",
@@ -720,8 +720,8 @@ class PanguConfig(StrictModel):
         "3. Source: the platform's design.",
     )
     first_leader: FirstLeader = None
-    log: Annotated[MasterLogConfig, keep_defaults(_master_log)] = Field(
-        default_factory=_master_log, description="The masters' replicated log."
+    log: Annotated[MasterLogConfig, keep_defaults(_create_master_log_config)] = Field(
+        default_factory=_create_master_log_config, description="The masters' replicated log."
     )
     election: MasterElectionConfig = Field(
         default_factory=MasterElectionConfig, description="Choosing the active master."
@@ -758,7 +758,7 @@ class PanguConfig(StrictModel):
         examples=[2, "k", "k+1", _CEPH_MIN_SIZE],
     )
     allocation_unit: Annotated[Size, IfDefault("512B", "4KiB")] = Field(
-        default=written("1B"),
+        default=mark_as_text("1B"),
         gt=0,
         description="The space of each replica or piece is rounded up to a multiple of this, in size units; default 1B. "
         "Source: state yours; BlueStore has 4KiB, and had 64KiB on hard disks before Ceph 16.",
@@ -774,7 +774,7 @@ class PanguConfig(StrictModel):
         "BlueStore on a disk without a write cache.",
     )
     chunk_size: Annotated[Size, Times(0.25, 0.5)] = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         gt=0,
         description="Largest chunk, in size units; default 64MiB. Source: the platform's design; GFS.",
     )
@@ -791,25 +791,25 @@ class PanguConfig(StrictModel):
         "scatter_width: 4}, or file.py:Class; default pangu. Source: the platform's design.",
     )
     lease: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         gt=0,
         description="How long a primary may order writes; default 60s. Source: GFS, sec. 3.1.",
     )
     writer_lease: Annotated[Duration, Times(0.5), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("2m"),
+        default=mark_as_text("2m"),
         gt=0,
         description="The exclusive writer of a file can lose it to another client when it has sent no request to "
         "the master for this long, in time units; default 2m. Source: own assumption: twice pangu.lease, as "
         "an appending client calls at least once a lease; the soft limit of HDFS is 60s, of renewals of their own.",
     )
     reclaim_after: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="A deleted file keeps its chunks for this long and can be undeleted, in time units; default 0s: "
         "they are removed at once. Source: GFS, SOSP 2003, sec. 4.4.1, for the mechanism; it keeps them for three days.",
     )
     heartbeat: HeartbeatConfig = Field(default_factory=HeartbeatConfig, description="Detection of dead servers.")
     report_every: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("1h"),
+        default=mark_as_text("1h"),
         gt=0,
         description="Between reports of a server about its replicas that have changed, in time units; default 1h. "
         "Source: HDFS, MSST 2010, sec. 2, for the interval; its later versions also report changes alone.",
@@ -860,7 +860,7 @@ class PanguConfig(StrictModel):
     )
     client: ClientConfig = Field(default_factory=ClientConfig, description="How clients call and retry.")
     snapshot_bytes_per_chunk: Size = Field(
-        default=written("64B"),
+        default=mark_as_text("64B"),
         description="What a chunk takes in the master's snapshot, in size units; default 64B. Source: GFS, sec. 2.6.1.",
     )
 
@@ -881,7 +881,7 @@ class PanguConfig(StrictModel):
         design = map_file.design
         limits = None if self.spread is None else self.spread.model_dump(exclude_none=True)
         try:
-            overhead_ratio = redundancy_from(design.redundancy).data_share_ratio / self.scheme.data_share_ratio
+            overhead_ratio = parse_redundancy(design.redundancy).data_share_ratio / self.scheme.data_share_ratio
         except ValueError as error:
             raise ScenarioError(f"design.redundancy: {error}") from None
         self._imported_pools = ImportedPools(
@@ -907,12 +907,12 @@ class PanguConfig(StrictModel):
 
     @field_validator("redundancy")
     @classmethod
-    def _names_a_scheme(cls, value: str | dict[str, Any] | None) -> str | dict[str, Any] | None:
-        name = None if value is None else _scheme_from(value).name
+    def _normalize_scheme(cls, value: str | dict[str, Any] | None) -> str | dict[str, Any] | None:
+        name = None if value is None else _parse_scheme(value).name
         return value if isinstance(value, dict) else name
 
     @model_validator(mode="after")
-    def _replication_sets_replicas(self) -> PanguConfig:
+    def _set_replicas_from_scheme(self) -> PanguConfig:
         if self.code is None:
             # The model is frozen, but still under construction.
             object.__setattr__(self, "replicas", self.scheme.width)
@@ -924,7 +924,7 @@ class PanguConfig(StrictModel):
         if given is None or "redundancy" not in info.data or "replicas" not in info.data:
             return None
         name = info.data["redundancy"]
-        scheme = _scheme_from(name) if name else Replication(info.data["replicas"])
+        scheme = _parse_scheme(name) if name else Replication(info.data["replicas"])
         if given == _CEPH_MIN_SIZE:
             given = "k+1" if scheme.is_code else scheme.width - scheme.width // 2
         if isinstance(given, str) and (spare := re.fullmatch(_SPARE, given)):
@@ -1041,7 +1041,7 @@ class PanguConfig(StrictModel):
     @property
     def scheme(self) -> Redundancy:
         """The redundancy of the dataset and of sealed files."""
-        scheme = _scheme_from(self.redundancy) if self.redundancy else Replication(self.replicas)
+        scheme = _parse_scheme(self.redundancy) if self.redundancy else Replication(self.replicas)
         return scheme.interleaved if self.coding.stripe_unit and self.coding.on_write and scheme.is_code else scheme
 
     @property

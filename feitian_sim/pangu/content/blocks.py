@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 
 
 @record
@@ -32,7 +32,7 @@ class Block:
     @property
     def is_sound(self) -> bool:
         """Whether it matches its checksum."""
-        return checksum((self.extent,)) == self.crc
+        return compute_checksum((self.extent,)) == self.crc
 
 
 #: Blocks with their places in the chunk, counted in blocks.

@@ -49,7 +49,7 @@ class Extent:
         return b"%b\x1f%d\x1f%b\x1e" % (fields, len(value), value) if value else fields + b"\x1e"
 
 
-def checksum(extents: Iterable[Extent]) -> int:
+def compute_checksum(extents: Iterable[Extent]) -> int:
     """CRC-32C (Castagnoli) over the encoding of the extents in order."""
     return int(google_crc32c.value(b"".join(map(Extent.encode, extents))))
 
@@ -61,12 +61,12 @@ def extend_checksum(crc: int, extents: Iterable[Extent]) -> int:
     return crc
 
 
-def total_bytes(extents: Iterable[Extent]) -> int:
+def sum_extent_bytes(extents: Iterable[Extent]) -> int:
     """Total length of the extents in bytes."""
     return sum(map(_length_bytes, extents))
 
 
-def dataset_extents(chunk: int, length_bytes: int) -> tuple[Extent, ...]:
+def create_dataset_extents(chunk: int, length_bytes: int) -> tuple[Extent, ...]:
     """Generate the content of a preloaded dataset chunk: a single extent unique to that chunk."""
     return (Extent(DATASET, chunk, 0, length_bytes),)
 

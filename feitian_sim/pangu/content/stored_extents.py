@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, islice
 from typing import overload
 
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 
 
 class StoredExtents(Sequence[Extent]):
@@ -26,7 +26,7 @@ class StoredExtents(Sequence[Extent]):
     def __init__(self, extents: Iterable[Extent] = (), checksums: Iterable[int] = ()) -> None:
         self._extents = list(extents)
         self._count = len(self._extents)
-        self._checksums = list(checksums) or [checksum((extent,)) for extent in self._extents]
+        self._checksums = list(checksums) or [compute_checksum((extent,)) for extent in self._extents]
         ends = list(accumulate((extent.length_bytes for extent in self._extents), initial=0))
         #: Bytes in all extents.
         self.length_bytes = ends.pop()
@@ -63,13 +63,15 @@ class StoredExtents(Sequence[Extent]):
         damaged.length_bytes = self.length_bytes
         return damaged
 
-    def part(self, start_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
+    def select_range(self, start_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
         """The extents that start in a byte range: the first one's offset, the extents, and whether all are intact."""
         first = bisect_left(self._starts, start_bytes, 0, self._count)
         last = bisect_left(self._starts, end_bytes, first, self._count)
-        found = tuple(self._extents[first:last])
-        sound = all(checksum((extent,)) == crc for extent, crc in zip(found, self._checksums[first:last], strict=True))
-        return self._starts[first] if first < last else start_bytes, found, sound
+        selected = tuple(self._extents[first:last])
+        sound = all(
+            compute_checksum((extent,)) == crc for extent, crc in zip(selected, self._checksums[first:last], strict=True)
+        )
+        return self._starts[first] if first < last else start_bytes, selected, sound
 
     def __len__(self) -> int:
         return self._count

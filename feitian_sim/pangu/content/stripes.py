@@ -13,7 +13,7 @@ from operator import attrgetter
 
 import msgpack
 
-from feitian_sim.pangu.content.extents import DATASET, Extent, dataset_extents
+from feitian_sim.pangu.content.extents import DATASET, Extent, create_dataset_extents
 from feitian_sim.pangu.messages.stripes import NONE, StripePlace
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 
@@ -39,7 +39,7 @@ def compute_parity(code: Redundancy, stripe: StripePlace, parity: int, data: Map
     covered = {piece: data[piece] for piece in _list_covered(code, stripe, parity)}
     chunk, length_bytes = stripe.chunks[parity], stripe.lengths[parity]
     if all(extents == _build_dataset_piece(stripe, piece) for piece, extents in covered.items()):
-        return dataset_extents(chunk, length_bytes)
+        return create_dataset_extents(chunk, length_bytes)
     fields = [list(map(_FIELDS, extents)) for extents in covered.values()]
     return (Extent(_PARITY, chunk, 0, length_bytes, msgpack.packb(fields)),)
 
@@ -82,4 +82,4 @@ def _list_covered(code: Redundancy, stripe: StripePlace, parity: int) -> list[in
 
 
 def _build_dataset_piece(stripe: StripePlace, piece: int) -> Extents:
-    return dataset_extents(stripe.chunks[piece], stripe.lengths[piece])
+    return create_dataset_extents(stripe.chunks[piece], stripe.lengths[piece])

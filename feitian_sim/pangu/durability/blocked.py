@@ -22,11 +22,11 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.pangu.durability.estimates import Degenerate, Floats, Losses
-from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, middles
+from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, compute_midpoints
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.waits import Waits
-from feitian_sim.pangu.placement.disks import disks_by_rank
-from feitian_sim.pangu.placement.mixing import row_hashes
+from feitian_sim.pangu.placement.disks import assign_disks_by_rank
+from feitian_sim.pangu.placement.mixing import hash_rows
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.redundancy.reed_solomon import puncture
 
@@ -60,7 +60,7 @@ class Spares:
         #: The servers in service, and the disks of every server.
         self.servers, self.disks = np.flatnonzero(capacity), np.bincount(server_of)
         width, column_bytes = table.scheme.width, table.mean_length * table.groups
-        each = table.max_in(server_of)
+        each = table.count_max_per_domain(server_of)
         #: Whether a server holds several pieces of some group. The losses at a deficit then have no closed form.
         self.is_shared = each > 1
         needed = width * column_bytes / float(np.minimum(capacity[self.servers], each * column_bytes).mean())
@@ -104,7 +104,7 @@ class Absence:
         """For each time, the expected number of failures in one failure domain that have not yet been recovered."""
         source = self.source
 
-        def injections_before(limits_s: Floats) -> Floats:
+        def count_injections_before(limits_s: Floats) -> Floats:
             counts: Floats
             if source.times_s:
                 before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
@@ -114,8 +114,8 @@ class Absence:
                 counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.injections)])
             return counts
 
-        ended = injections_before(times_s[:, np.newaxis] - self.seconds)
-        pending: Floats = ((injections_before(times_s)[:, np.newaxis] - ended) * self.shares).sum(axis=1)
+        ended = count_injections_before(times_s[:, np.newaxis] - self.seconds)
+        pending: Floats = ((count_injections_before(times_s)[:, np.newaxis] - ended) * self.shares).sum(axis=1)
         return pending
 
 
@@ -154,7 +154,7 @@ class BlockedRepair:
                 absent_s += source.expected_failures * absence.mean_s
         return replacing_s / absent_s if absent_s else 1.0
 
-    def total(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
+    def add_shortage_losses(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
         """Return ``unblocked`` plus the losses at each level of server shortage. Raises :class:`Degenerate`."""
         scheme, total = self._table.scheme, unblocked
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
@@ -164,7 +164,7 @@ class BlockedRepair:
             for random_source in sources
             if random_source.effect != "outage"
         )
-        for fatal, share in thresholds(scheme):
+        for fatal, share in list_loss_thresholds(scheme):
             for deficit in reversed(range(0 if self._spares.count and self._are_disks_blocked else 1, fatal)):
                 # With more servers than pieces, a larger deficit need not have destroyed every group.
                 is_last = deficit == fatal - 1 and self._spares.needed > scheme.width
@@ -188,20 +188,22 @@ class BlockedRepair:
                 fewer = math.prod([(self._spares.needed - deficit) / (servers - deficit)] * (fatal - deficit))
                 throughout = found.incidents * (any_fatal * min(scale, 1.0) * (fewer + (1 - fewer) / max(together, 1.0)))
                 incidents = throughout * any_group
-                hazard = incidents * (1 / self._incidents_per_episode(deficit, throughout.value))
+                hazard = incidents * (1 / self._estimate_episode_incidents(deficit, throughout.value))
                 weight = each_group * share * scale
-                chunks = scheme.mean_chunks_lost(fatal) / table.scheme.mean_chunks_lost(fatal - deficit)
+                chunks = scheme.compute_mean_chunks_lost(fatal) / table.scheme.compute_mean_chunks_lost(fatal - deficit)
                 blocked = Losses(incidents, hazard, found.groups * weight, found.size_bytes * (weight * chunks))
                 total += blocked.widen(MODEL_ERROR)
         for source in self._sources:
             if source.times_s and source.effect != "outage":
                 times_s = np.array(source.times_s[:: -(-len(source.times_s) // _TIMES)])
-                met = float(self._deficit_at(times_s, for_any_group=True)[:, 1:].sum(axis=1).mean()) * len(source.times_s)
+                met = float(self._estimate_deficits(times_s, for_any_group=True)[:, 1:].sum(axis=1).mean()) * len(
+                    source.times_s
+                )
                 if met > _TOLERATED * total.incidents.value:
                     raise Degenerate(f"{source.name} occurs at a fixed time while repairs may wait for a replacement")
         return total
 
-    def _incidents_per_episode(self, deficit: int, throughout: float) -> float:
+    def _estimate_episode_incidents(self, deficit: int, throughout: float) -> float:
         """Return the mean number of data-loss incidents per server shortage, among shortages with at least one.
 
         Incidents in the same shortage count only once in P(any loss). ``throughout``: the expected incidents if a
@@ -244,7 +246,9 @@ class BlockedRepair:
         is_full = self._are_disks_blocked or self._spares.needed > self._table.scheme.width
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
             if is_full and source.replace_s is not None and not self._spares.takes_servers(source):
-                levels[:] = np.maximum(levels, source.replace_s[np.searchsorted(TAILED, middles(waits.cells)) - 1])
+                levels[:] = np.maximum(
+                    levels, source.replace_s[np.searchsorted(TAILED, compute_midpoints(waits.cells)) - 1]
+                )
         return replace(
             waits.select(numbers),
             # Where the first failure is fatal, no group is repaired before another.
@@ -272,11 +276,11 @@ class BlockedRepair:
         disks = table.disks
         if spares.count and spares.needed == width:
             # Repairs have brought every group to the same servers. Groups that shared their disks still do.
-            ranks = np.unique(row_hashes(disks), return_inverse=True)[1]
+            ranks = np.unique(hash_rows(disks), return_inverse=True)[1]
             columns = []
             for server in self._sort_likeliest_first(spares.servers, stream)[-width:].tolist():
                 own = np.flatnonzero(spares.server_of == server)
-                columns.append(own[disks_by_rank(server, ranks, spares.disk_bytes[own].tolist())])
+                columns.append(own[assign_disks_by_rank(server, ranks, spares.disk_bytes[own].tolist())])
             disks = np.stack(columns, axis=1)
         servers = spares.server_of[disks]
         is_out = np.isin(servers, self._sort_likeliest_first(servers[stream.integer(table.rows)], stream)[:deficit])
@@ -301,10 +305,10 @@ class BlockedRepair:
                 ends_s += [times_s, times_s + absence.mean_s]
         edges_s = np.unique(np.minimum(np.concatenate(ends_s), self._horizon_s))
         shares = np.diff(edges_s)[:, np.newaxis] / self._horizon_s
-        last = (self._deficit_at(middles(edges_s), for_any_group=True) * shares).sum(axis=0)
+        last = (self._estimate_deficits(compute_midpoints(edges_s), for_any_group=True) * shares).sum(axis=0)
         if self._waits.is_shared or not last.any():
             return last, last
-        return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
+        return last, (self._estimate_deficits(compute_midpoints(edges_s), for_any_group=False) * shares).sum(axis=0)
 
     def _list_absences(self, *, for_any_group: bool) -> Iterator[Absence]:
         """Yield the distribution of downtime for each failure source that takes servers or disks out of service.
@@ -318,7 +322,9 @@ class BlockedRepair:
             repaired = levels[np.isfinite(levels[:, 0])]
             repair_s = np.zeros(shares.size)
             if len(repaired):
-                repair_s = np.minimum(repaired[0], self._horizon_s)[np.searchsorted(waits.cells, middles(TAILED)) - 1]
+                repair_s = np.minimum(repaired[0], self._horizon_s)[
+                    np.searchsorted(waits.cells, compute_midpoints(TAILED)) - 1
+                ]
             if source.effect == "outage":
                 if source.down_s is None or not len(repaired) or not self._spares.count:
                     continue
@@ -329,7 +335,7 @@ class BlockedRepair:
                 seconds = np.zeros(shares.size) + refill_s + (0.0 if source.replace_s is None else source.replace_s)
             yield Absence.of(source, seconds, self._horizon_s)
 
-    def _servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
+    def _estimate_servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
         """Return the distribution of the number of servers out, [times, counts], and the fraction lost for good."""
         spares = self._spares
         first_disks = np.searchsorted(spares.server_of, spares.servers)
@@ -347,7 +353,7 @@ class BlockedRepair:
                     fatal = np.where(spares.spare_disks > 0, spares.spare_disks + 1, spares.disks)
                     kinds = np.stack([affected, fatal], axis=1)[spares.servers]
                     for disks, fewest in np.unique(kinds, axis=0).tolist():
-                        enough = binomial(chance, disks)[:, fewest:].sum(axis=1)
+                        enough = compute_binomial_pmf(chance, disks)[:, fewest:].sum(axis=1)
                         singles.append(((kinds == (disks, fewest)).all(axis=1), enough, True))
                 continue
             servers = np.bincount(source.domain[members[members >= 0]], minlength=len(source.sizes))
@@ -357,7 +363,7 @@ class BlockedRepair:
             taken = servers if source.taken is None else np.rint(servers * source.taken / source.sizes).astype(np.int64)
             for size, domains in zip(*(array.tolist() for array in np.unique(taken, return_counts=True)), strict=True):
                 each = source.chance if source.taken is None else 1.0
-                domain = chance[:, np.newaxis] * binomial(np.array([each]), size)
+                domain = chance[:, np.newaxis] * compute_binomial_pmf(np.array([each]), size)
                 domain[:, 0] += 1 - chance
                 out = _sum(out, _convolve_repeatedly(domain, domains))
                 mean += chance * each * size * domains
@@ -370,12 +376,12 @@ class BlockedRepair:
                     more = injections * out_chance * (1 - chance)
                     chance += more
                     lost, down = (lost + more * count, down) if is_lost else (lost, down + more * count)
-                out = _sum(out, binomial(chance, count))
+                out = _sum(out, compute_binomial_pmf(chance, count))
         return out, lost / np.maximum(lost + down, _TINY)
 
-    def _deficit_at(self, times_s: Floats, *, for_any_group: bool) -> Floats:
+    def _estimate_deficits(self, times_s: Floats, *, for_any_group: bool) -> Floats:
         """Return P(no spare is left and d servers are short) as [times, d]; the last column covers larger d."""
-        out, lost_ratio = self._servers_out(times_s, for_any_group=for_any_group)
+        out, lost_ratio = self._estimate_servers_out(times_s, for_any_group=for_any_group)
         largest = self._table.scheme.width
         deficits, lost = np.zeros((len(times_s), largest + 1)), np.zeros((len(times_s), largest + 1))
         lost[:, 0] = 1.0
@@ -388,11 +394,11 @@ class BlockedRepair:
         return deficits
 
 
-def thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
+def list_loss_thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
     """Yield (n, probability that the n-th lost fragment is the first to lose data); one pair for MDS codes."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
-        fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)
+        fatal = scheme.count_fatal_sets(count) / math.comb(scheme.width, count)
         yield count, fatal - before
         before = fatal
 
@@ -416,6 +422,6 @@ def _convolve_repeatedly(distribution: Floats, times: int) -> Floats:
     return _sum(_sum(half, half), distribution) if times % 2 else _sum(half, half)
 
 
-def binomial(chance: Floats, trials: int) -> Floats:
+def compute_binomial_pmf(chance: Floats, trials: int) -> Floats:
     """The distribution of the number of successes, for each probability in ``chance``."""
     return _convolve_repeatedly(np.stack([1 - chance, chance], axis=1), trials)

@@ -21,8 +21,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
-from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Floats, Losses, hazard_of
-from feitian_sim.pangu.durability.incidents import Episode, incidents_per_group, mask_failed_disks
+from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Floats, Losses, compute_hazard
+from feitian_sim.pangu.durability.incidents import Episode, estimate_incidents_per_group, mask_failed_disks
 from feitian_sim.pangu.durability.sources import BINS, Source
 from feitian_sim.pangu.durability.table import SETS_AT_ONCE, PieceTable
 from feitian_sim.pangu.durability.waits import Waits
@@ -52,11 +52,11 @@ def estimate_by_counting(
     total, left_out = Losses(), []
     for source in bursts:
         injections = float(source.injections.sum()) * len(source.sizes)
-        each = burst_losses(table, source, precision, stream.child(source.name))
+        each = compute_burst_losses(table, source, precision, stream.child(source.name))
         if each is None:
             left_out.append(f"the bursts of {source.name}")
         elif injections:
-            hazard = hazard_of(each.incidents, injections) if source.times_s else each.incidents * injections
+            hazard = compute_hazard(each.incidents, injections) if source.times_s else each.incidents * injections
             total += Losses(each.incidents * injections, hazard, each.groups * injections, each.size_bytes * injections)
     if single:
         total += _estimate_overlaps(
@@ -83,13 +83,13 @@ def _takes_one_piece(table: PieceTable, source: Source) -> bool:
 
 def is_apart(table: PieceTable, source: Source) -> bool:
     """Whether no disk, machine or rack that the source can fail holds two fragments of one redundancy group."""
-    return source.unit == "disk" or table.max_in(source.member) == 1
+    return source.unit == "disk" or table.count_max_per_domain(source.member) == 1
 
 
 # --- bursts ---------------------------------------------------------------------------------------
 
 
-def burst_losses(table: PieceTable, source: Source, precision: float, stream: Stream) -> Losses | None:
+def compute_burst_losses(table: PieceTable, source: Source, precision: float, stream: Stream) -> Losses | None:
     """Return the data lost by one failure event in a fully redundant cluster; None if it cannot be counted."""
     if source.taken is not None:
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
@@ -100,12 +100,14 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     scheme = table.scheme
     counts = range(scheme.fewest_fatal, scheme.width + 1)
     chances = np.array(
-        [scheme.fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
+        [scheme.count_fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
     )
     if not chances.any():
         return Losses()
     groups = Estimate.exact(table.groups * float(chances.sum()))
-    chunks = math.fsum(chance * scheme.mean_chunks_lost(count) for count, chance in zip(counts, chances, strict=True))
+    chunks = math.fsum(
+        chance * scheme.compute_mean_chunks_lost(count) for count, chance in zip(counts, chances, strict=True)
+    )
     sums = np.cumsum(chances)
 
     def draw() -> Episode:
@@ -114,8 +116,8 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
         members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)]
         return Episode(group, (), (source, source.draw_all_failed(members[:count], members[count:], stream)))
 
-    incidents = (groups * incidents_per_group(table, draw, precision)).cap_at(1.0)
-    return Losses(incidents, hazard_of(incidents), groups, Estimate.exact(table.groups * chunks * table.mean_length))
+    incidents = (groups * estimate_incidents_per_group(table, draw, precision)).cap_at(1.0)
+    return Losses(incidents, compute_hazard(incidents), groups, Estimate.exact(table.groups * chunks * table.mean_length))
 
 
 def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[int]) -> Losses:
@@ -137,13 +139,13 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
             table.weight * (chance[sets] * sizes).sum(),
         ]
     incidents = Estimate.exact(min(1.0, float(sums[0])))
-    return Losses(incidents, hazard_of(incidents), Estimate.exact(float(sums[1])), Estimate.exact(float(sums[2])))
+    return Losses(incidents, compute_hazard(incidents), Estimate.exact(float(sums[1])), Estimate.exact(float(sums[2])))
 
 
 def _compute_exact_hit_chance(source: Source, count: int, width: int) -> float:
     """Return the probability that, of ``width`` given devices, an event fails exactly ``count`` chosen ones."""
     checked = np.arange(width)
-    chances = source.next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
+    chances = source.compute_next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
     return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
@@ -176,13 +178,13 @@ def _estimate_overlaps(
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         # Orderings of ``count`` pieces in which the last one makes the set fatal.
-        already = scheme.fatal_sets(count - 1) * (scheme.width - count + 1)
-        orders = (scheme.fatal_sets(count) * count - already) * math.factorial(count - 1)
+        already = scheme.count_fatal_sets(count - 1) * (scheme.width - count + 1)
+        orders = (scheme.count_fatal_sets(count) * count - already) * math.factorial(count - 1)
         for injections, repeat in zip(rates, repeats.tolist(), strict=True):
             each = exposure * injections / bin_s
-            found = orders * repeat * bin_s * table.groups * integral.of(each, pieces / pieces.sum(), count)
+            found = orders * repeat * bin_s * table.groups * integral.compute_rate(each, pieces / pieces.sum(), count)
             groups += found
-            chunks += found * scheme.mean_chunks_lost(count)
+            chunks += found * scheme.compute_mean_chunks_lost(count)
             missing = max(missing, integral.compute_missing_ratio(each))
     next_order = scheme.width * scheme.fewest_fatal * missing
     if next_order > _NEXT_ORDER:
@@ -190,7 +192,7 @@ def _estimate_overlaps(
     lost, size_bytes = (
         Estimate(*bounds.tolist()).widen(next_order + _NUMERICAL) for bounds in (groups, chunks * table.mean_length)
     )
-    incidents = lost * _incidents_per_overlap(table, own, waits, precision, stream)
+    incidents = lost * _estimate_overlap_incidents(table, own, waits, precision, stream)
     return Losses(incidents, incidents, lost, size_bytes)
 
 
@@ -216,28 +218,28 @@ class _OverlapIntegral:
         self._waiting = (waiting, minimum, maximum)
         self._in_horizon = 1 - ages_s / horizon_s
 
-    def of(self, rates: Floats, shares: Floats, count: int) -> Floats:
+    def compute_rate(self, rates: Floats, shares: Floats, count: int) -> Floats:
         """Return the rate of ``count`` overlapping failures, with its lower and upper bounds.
 
         ``rates``: failures per second, [kinds of disks, sources].
         """
         mean = (shares[:, np.newaxis] * rates).sum(axis=0, keepdims=True)
-        found = []
+        overlap_rates = []
         for waiting, kinds, pick in zip(self._waiting, (mean, rates, rates), (np.min, np.min, np.max), strict=True):
             # For each age, the integral over the earlier failures, which are older.
             older, whole = self._in_horizon, 1.0
             for level in range(count - 1):
                 parts = pick((kinds[:, :, np.newaxis] * waiting[level]).sum(axis=1), axis=0) * older * self._widths
                 older, whole = np.cumsum(parts[::-1])[::-1] - parts / 2, float(parts.sum())
-            found.append(whole * float(pick(kinds.sum(axis=1))))
-        return np.array(found)
+            overlap_rates.append(whole * float(pick(kinds.sum(axis=1))))
+        return np.array(overlap_rates)
 
     def compute_missing_ratio(self, rates: Floats) -> float:
         """The fraction of time for which a replica or fragment on the least reliable kind of disk is missing."""
         return float((rates * (self._waiting[0][0] * self._widths).sum(axis=1)).sum(axis=1).max())
 
 
-def _incidents_per_overlap(
+def _estimate_overlap_incidents(
     table: PieceTable, sources: Sequence[Source], waits: Waits, precision: float, stream: Stream
 ) -> Estimate:
     """Estimate data-loss incidents per lost redundancy group: 1 / the number of groups on the same failed devices.
@@ -252,7 +254,7 @@ def _incidents_per_overlap(
             members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)[:count]]
             return Episode(group, (), (source, members[members >= 0]))
 
-        shares.append(incidents_per_group(table, draw, precision))
+        shares.append(estimate_incidents_per_group(table, draw, precision))
     is_everywhere = all((candidate.member[table.pieces_on > 0] >= 0).all() for candidate in sources)
     if not waits.is_shared or not is_everywhere or any(candidate.effect == "damage" for candidate in sources):
         shares.append(Estimate.exact(1.0))

@@ -22,9 +22,16 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
-from feitian_sim.pangu.durability.blocked import MODEL_ERROR, NEGLIGIBLE, Absence, Estimator, binomial, thresholds
+from feitian_sim.pangu.durability.blocked import (
+    MODEL_ERROR,
+    NEGLIGIBLE,
+    Absence,
+    Estimator,
+    compute_binomial_pmf,
+    list_loss_thresholds,
+)
 from feitian_sim.pangu.durability.estimates import Estimate, Floats, Losses
-from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, middles
+from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, compute_midpoints
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.waits import Waits
 from feitian_sim.pangu.redundancy.reed_solomon import puncture
@@ -58,7 +65,7 @@ def displaces(table: PieceTable, source: Source) -> bool:
         return False
     # Disks that the source never fails may take the pieces, which the simulation shows.
     is_few = len(source.domain) <= table.scheme.width + _SPARE_DOMAINS
-    return is_few and (source.unit == "rack" or table.max_in(source.member) > 1)
+    return is_few and (source.unit == "rack" or table.count_max_per_domain(source.member) > 1)
 
 
 def add_displaced_losses(
@@ -86,7 +93,7 @@ def add_displaced_losses(
             starts, length_s = range(min(count, _SETS)), absence.mean_s / out
             for start in starts:
                 members = np.roll(order, -start)[:out, np.newaxis]
-                state = without(tuple(tuple(source.disks_of(member).tolist()) for member in members))
+                state = without(tuple(tuple(source.list_disks(member).tolist()) for member in members))
                 if state is None:
                     continue
                 own = stream.child(f"{source.name} {out} {start}")
@@ -119,9 +126,9 @@ def add_displaced_losses(
 
 def _compute_shares(absence: Absence, horizon_s: float) -> list[float]:
     """Return the share of the horizon in which 0, 1, 2, ... domains of a source are absent."""
-    pending = absence.estimate_pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
+    pending = absence.estimate_pending(compute_midpoints(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
     chance = 1 - portable_math.exps(-np.minimum(pending, 700.0))
-    shares: list[float] = binomial(chance, len(absence.source.domain)).mean(axis=0).tolist()
+    shares: list[float] = compute_binomial_pmf(chance, len(absence.source.domain)).mean(axis=0).tolist()
     return shares
 
 
@@ -162,7 +169,7 @@ def _estimate_by_missing(
     for count in np.unique(missing).tolist():
         rows = missing == count
         left = disks[rows][is_there[rows]].reshape(int(rows.sum()), scheme.width - count)
-        for fatal, share in thresholds(scheme) if count else [(scheme.fewest_fatal, 1.0)]:
+        for fatal, share in list_loss_thresholds(scheme) if count else [(scheme.fewest_fatal, 1.0)]:
             if count >= fatal:
                 continue
             rest = puncture(scheme, count, fatal) if count else scheme

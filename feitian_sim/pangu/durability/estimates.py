@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 Floats = npt.NDArray[np.float64]
 #: Half of a 95 % interval, in standard errors.
@@ -34,7 +34,7 @@ class Estimate:
         return Estimate(value, value, value)
 
     @staticmethod
-    def mean_of(weights: Floats, count: int) -> Estimate:
+    def from_samples(weights: Floats, count: int) -> Estimate:
         """Estimate the mean of ``count`` samples, given only the non-zero ones in ``weights``."""
         total, squares = float(weights.sum()), float((weights * weights).sum())
         if not squares:
@@ -46,7 +46,7 @@ class Estimate:
     def __add__(self, other: Estimate) -> Estimate:
         """Add two amounts. Their interval bounds are added too, which is valid for any correlation of the errors."""
         value = self.value + other.value
-        spread = plain_sum((term.value / value) ** 2 / term.effective for term in (self, other) if term.value)
+        spread = sum_sequentially((term.value / value) ** 2 / term.effective for term in (self, other) if term.value)
         effective = 1 / spread if spread else math.inf if value else min(self.effective, other.effective)
         return Estimate(value, self.low + other.low, self.high + other.high, effective)
 
@@ -76,11 +76,11 @@ class Estimate:
             return 0.0 if self.effective == math.inf else math.inf
         return (self.high - self.low) / (2 * Z * self.value)
 
-    def error_towards(self, other: float) -> float:
+    def compute_error_towards(self, other: float) -> float:
         """Return the one-sided standard error in the direction of ``other``."""
         return (self.high - self.value if other > self.value else self.value - self.low) / Z
 
-    def errors_above(self, other: Estimate) -> float:
+    def count_errors_above(self, other: Estimate) -> float:
         """By how many standard errors this amount exceeds the other; 0 if it does not.
 
         Positive amounts are compared by their logarithms, as the interval of a small count is far from symmetric.
@@ -133,7 +133,7 @@ class Degenerate(Exception):
     """A method is not applicable to this scenario; the message gives the reason."""
 
 
-def hazard_of(chance: Estimate, trials: float = 1) -> Estimate:
+def compute_hazard(chance: Estimate, trials: float = 1) -> Estimate:
     """-ln P(no loss) in ``trials`` independent trials, each with loss probability ``chance``."""
 
     def convert(probability: float) -> float:

@@ -48,7 +48,7 @@ class Episode:
     batch_size: float = 1.0
 
 
-def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Estimate:
+def estimate_incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Estimate:
     """Estimate incidents per lost redundancy group as the mean of weight / K, for K groups lost together.
 
     Loss episodes are sampled until the relative standard error reaches ``precision`` or a sample limit is hit.
@@ -57,10 +57,10 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
     while True:
         samples = np.concatenate([samples, _sample(table, [draw() for _ in range(SETS_AT_ONCE)])])
         mean, count = _estimate_mean(samples, table.weight), len(samples)
-        is_dear = count // SETS_AT_ONCE * table.disks.size >= _PIECES
+        is_expensive = count // SETS_AT_ONCE * table.disks.size >= _PIECES
         # A weighted table is cheap to scan, so sampling continues while the verdict would reject it.
         is_thin = table.weight > 1 and 0 < mean.effective < FEWEST_EFFECTIVE and count < 8 * _MAXIMUM
-        if count >= _FEWEST and (is_dear or (not is_thin and (mean.error_ratio <= precision or count >= _MAXIMUM))):
+        if count >= _FEWEST and (is_expensive or (not is_thin and (mean.error_ratio <= precision or count >= _MAXIMUM))):
             # By the rule of three, 3 in n episodes may hold a second loss that no sample has shown; it halves the share.
             return mean.widen(1.5 / count)
 
@@ -70,7 +70,7 @@ def _estimate_mean(samples: Floats, weight: int) -> Estimate:
     shares, ratios, others, waiting, sizes = samples.T
     alone = np.flatnonzero(others == 0)
     if weight == 1 or not len(alone):
-        return Estimate.mean_of(shares * ratios, len(samples))
+        return Estimate.from_samples(shares * ratios, len(samples))
     kinds = sizes.astype(np.int64)
     none, one, two = (np.bincount(kinds, others == count)[kinds[alone]] for count in (0, 1, 2))
     # The ratios (k + 1) f(k + 1) / f(k) of a Poisson count's frequencies are equal, and those of a mixture rise. They are
@@ -87,7 +87,7 @@ def _estimate_mean(samples: Floats, weight: int) -> Estimate:
         # With this term the mean is that of Poisson(weight * rate) other groups, if the other rows are Poisson(rate).
         exponents = rate * spared, np.maximum(rate * (1 - weight * waiting), -700.0)
         corrected[alone] += np.subtract(*map(portable_math.exps, exponents)) / (weight * rate * waiting)
-        means.append(Estimate.mean_of(np.minimum(corrected, 1.0) * ratios, len(samples)))
+        means.append(Estimate.from_samples(np.minimum(corrected, 1.0) * ratios, len(samples)))
     mean, low, high = means
     return mean * Estimate(1.0, min(1.0, low.value / mean.value), max(1.0, high.value / mean.value))
 
@@ -103,8 +103,8 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
     last = mask_failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
 
     def count_losses(of: PieceTable, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
-        before = of.scheme.fatal(of.mask_missing(earlier, sets, groups))
-        at_once = of.scheme.fatal(of.mask_missing(last, sets, groups)) & ~before
+        before = of.scheme.mask_fatal(of.mask_missing(earlier, sets, groups))
+        at_once = of.scheme.mask_fatal(of.mask_missing(last, sets, groups)) & ~before
         kinds = 3 * sets + np.where(before, 0, np.where(at_once, 1, 2))
         return np.bincount(kinds, weights, minlength=3 * len(episodes)).reshape(-1, 3).T.astype(np.float64)
 
@@ -121,7 +121,7 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
         counts = count_losses(rows, sets, groups, None if alike is None else alike[groups])
     # An episode's own group is not one of the others.
     numbers, own = np.arange(len(episodes)), np.array([episode.group for episode in episodes])
-    is_lost = table.scheme.fatal(table.mask_missing(earlier | last, numbers, own))
+    is_lost = table.scheme.mask_fatal(table.mask_missing(earlier | last, numbers, own))
     of_own = count_losses(table, numbers[is_lost], own[is_lost], None)
     others = np.where(is_lost, counts.sum(axis=0) - 1, -1)
     counts = table.weight * counts - of_own
@@ -148,12 +148,12 @@ def _share_in_batches(episode: Episode, before: int, certain: int, possible: int
 def _share(waiting: float, before: int, certain: int, possible: int) -> float:
     """E[1/K] for K = 1 + certain + Binomial(possible, waiting), times the chance that none of ``before`` was lost."""
 
-    def none_of(count: int) -> float:
+    def compute_no_loss_chance(count: int) -> float:
         return 1.0 if not count else 0.0 if waiting >= 1 else portable_math.power(1 - waiting, count)
 
     if certain or possible * waiting < 1e-6:
-        return none_of(before) / (1 + certain + possible * waiting)
-    return none_of(before) * (1 - none_of(possible + 1)) / ((possible + 1) * waiting)
+        return compute_no_loss_chance(before) / (1 + certain + possible * waiting)
+    return compute_no_loss_chance(before) * (1 - compute_no_loss_chance(possible + 1)) / ((possible + 1) * waiting)
 
 
 def mask_failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) -> Bits:

@@ -20,8 +20,8 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.pangu.durability.estimates import Estimate, Floats, Z
-from feitian_sim.pangu.durability.table import SETS_AT_ONCE, Ints, PieceTable, masks_of
-from feitian_sim.pangu.survey.layout import distinct_rows
+from feitian_sim.pangu.durability.table import SETS_AT_ONCE, Ints, PieceTable, pack_masks
+from feitian_sim.pangu.survey.layout import count_distinct_rows
 
 #: Rows whose machines are drawn; their sums have a standard error of about 1 %.
 _DRAWS = 1 << 16
@@ -58,8 +58,8 @@ class _Sizes:
 def estimate_lost_ratio(table: PieceTable, loss_ratio: float, stream: Stream) -> Estimate:
     """Return the expected share of the data that an outage destroys. The "disks" of ``table`` are machines."""
     losses = _draw_row_losses(table, loss_ratio, stream)
-    lost_chunks = table.scheme.count_lost(masks_of(losses.is_lost))
-    return Estimate.mean_of(losses.weights * lost_chunks / table.scheme.data_count, _DRAWS)
+    lost_chunks = table.scheme.count_lost(pack_masks(losses.is_lost))
+    return Estimate.from_samples(losses.weights * lost_chunks / table.scheme.data_count, _DRAWS)
 
 
 def estimate_loss_chance(table: PieceTable, loss_ratio: float, precision: float, stream: Stream) -> Estimate:
@@ -69,14 +69,14 @@ def estimate_loss_chance(table: PieceTable, loss_ratio: float, precision: float,
     """
     scheme = table.scheme
     is_order_free = scheme.fewest_fatal > scheme.width - scheme.data_count
-    machines, row_counts = distinct_rows(np.sort(table.disks, axis=1) if is_order_free else table.disks)
+    machines, row_counts = count_distinct_rows(np.sort(table.disks, axis=1) if is_order_free else table.disks)
     sets = replace(table, disks=machines, weight=1)
     losses = _draw_row_losses(sets, loss_ratio, stream)
     sizes = _list_sizes(sets, losses, loss_ratio, scattered_ratio=float(np.mean(row_counts == 1)), weight=table.weight)
     sums = np.cumsum(sizes.upper_bounds)
     # The union bounds are sampled, and the chances of the sizes are exact.
     sampled_ratio = math.fsum(sizes.upper_bounds[sizes.upper_bounds < sizes.chances]) / float(sums[-1])
-    bound_doubt = Z * Estimate.mean_of(losses.weights, _DRAWS).error_ratio * sampled_ratio
+    bound_doubt = Z * Estimate.from_samples(losses.weights, _DRAWS).error_ratio * sampled_ratio
     batches: list[Ints] = []
     while True:
         # Evenly spaced draws give each size its share of the outages.
@@ -101,7 +101,7 @@ def _draw_row_losses(table: PieceTable, loss_ratio: float, stream: Stream) -> _R
         is_lost[:, piece] = is_lost[np.arange(_DRAWS), first]
         ratios = np.where(is_lost[:, piece], loss_ratio / bias, (1 - loss_ratio) / (1 - bias))
         weights *= np.where(first == piece, ratios, 1.0)
-    is_fatal = table.scheme.fatal(masks_of(is_lost))
+    is_fatal = table.scheme.mask_fatal(pack_masks(is_lost))
     return _RowLosses(machines[is_fatal], is_lost[is_fatal], weights[is_fatal])
 
 

@@ -28,7 +28,7 @@ EVEN = np.arange(QUANTILES + 1) / QUANTILES
 TAILED = 1 - (1 - EVEN) * (1 - EVEN)
 
 
-def middles(cells: Floats) -> Floats:
+def compute_midpoints(cells: Floats) -> Floats:
     """Return the midpoints of the intervals whose boundaries are ``cells``."""
     return (cells[1:] + cells[:-1]) / 2
 
@@ -98,7 +98,7 @@ class Source:
         is_undivided = np.bincount(racks)[racks] == 1
         return bool((domains[is_undivided] >= 0).any())
 
-    def next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
+    def compute_next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
         """Return the probability that an event fails the next device, given ``hits`` failures among ``checked``."""
         if self.taken is None:
             return np.full(domains.shape, self.chance)
@@ -121,6 +121,6 @@ class Source:
             return hit if more <= 0 else np.concatenate([hit, others])
         return np.concatenate([hit, others[draws <= np.partition(draws, more - 1)[more - 1]]])
 
-    def disks_of(self, members: Ints) -> Ints:
+    def list_disks(self, members: Ints) -> Ints:
         """Return the disks that belong to these failure-domain members (disks, machines or racks)."""
         return np.flatnonzero(np.isin(self.member, members))

@@ -10,7 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.policy import all_differ
+from feitian_sim.pangu.placement.policy import mask_all_distinct
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
@@ -54,7 +54,7 @@ class PieceTable:
     def pieces_on(self) -> Ints:
         """The number of real replicas or fragments on each disk."""
         counts = np.zeros(self.disk_count, dtype=np.int64)
-        for _, block in self.blocks(1 << 20):
+        for _, block in self.list_blocks(1 << 20):
             counts += np.bincount(block.ravel(), minlength=self.disk_count)
         return self.weight * counts
 
@@ -73,22 +73,22 @@ class PieceTable:
         disks = kept.view(self.disks.dtype).reshape(len(kept), -1)
         return PieceTable(self.scheme, disks, np.zeros(len(kept), dtype=np.int64), self.disk_count), counts
 
-    def blocks(self, size: int = _BLOCK) -> Iterator[tuple[int, Ints]]:
+    def list_blocks(self, size: int = _BLOCK) -> Iterator[tuple[int, Ints]]:
         """Yield (first row index, rows of ``disks``) for consecutive blocks of ``size`` redundancy groups."""
         for first in range(0, self.rows, size):
             yield first, self.disks[first : first + size].astype(np.int64)
 
-    def max_in(self, domain: Ints) -> int:
+    def count_max_per_domain(self, domain: Ints) -> int:
         """Return the most pieces of one group in one domain, at least 1. ``domain``: that of each disk, or -1."""
-        most = 1
-        for _, block in self.blocks():
+        max_pieces = 1
+        for _, block in self.list_blocks():
             domains = domain[block]
-            if most == 1 and all_differ(domains).all():
+            if max_pieces == 1 and mask_all_distinct(domains).all():
                 continue
             domains.sort(axis=1)
-            while ((domains[:, most:] == domains[:, :-most]) & (domains[:, most:] >= 0)).any():
-                most += 1
-        return most
+            while ((domains[:, max_pieces:] == domains[:, :-max_pieces]) & (domains[:, max_pieces:] >= 0)).any():
+                max_pieces += 1
+        return max_pieces
 
     def draw_groups(self, stream: Stream, count: int) -> Ints:
         """Return the indexes of ``count`` redundancy groups, sampled uniformly at random."""
@@ -98,7 +98,7 @@ class PieceTable:
         """Return for each row the sets of failed disks that take ``fewest_fatal`` of its pieces or more."""
         fewest, width = self.scheme.fewest_fatal, self.scheme.width
         parts = [np.zeros(0, dtype=np.uint64)]
-        for _, block in self.blocks():
+        for _, block in self.list_blocks():
             # A counter in bits: minimum[j] has the sets in which j + 1 of the columns so far have failed.
             minimum = np.zeros((fewest, len(block)), dtype=np.uint64)
             for column, hit in enumerate(failed.take(block.T)):
@@ -119,7 +119,7 @@ class PieceTable:
             pairs.append((np.bitwise_count((bits ^ rest) - np.uint64(1)).astype(np.int64), groups))
             groups, bits = groups[rest != 0], rest[rest != 0]
         sets, groups = (np.concatenate(column) for column in zip(*pairs, strict=True))
-        fatal = self.scheme.fatal(self.mask_missing(failed, sets, groups))
+        fatal = self.scheme.mask_fatal(self.mask_missing(failed, sets, groups))
         return sets[fatal], groups[fatal]
 
     def mask_missing(self, failed: Bits, sets: Ints, groups: Ints) -> Ints:
@@ -139,7 +139,7 @@ def count_by_set(bits: Bits, weights: Ints | None = None) -> Ints:
     return counts
 
 
-def masks_of(flags: npt.NDArray[np.bool_]) -> Ints:
+def pack_masks(flags: npt.NDArray[np.bool_]) -> Ints:
     """The bit mask of each row of flags, bool[rows, width]."""
     masks: Ints = flags @ (1 << np.arange(flags.shape[1], dtype=np.int64))
     return masks

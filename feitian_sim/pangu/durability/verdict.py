@@ -31,7 +31,7 @@ class Finding:
     left_out: str = ""
 
 
-def markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is_serial: bool) -> float:
+def compute_markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is_serial: bool) -> float:
     """Mean time to data loss of one redundancy group, from a Markov chain with exponential lifetimes and repairs.
 
     Valid for redundancy schemes in which only the number of missing replicas or fragments matters.
@@ -56,13 +56,13 @@ def cross_check(
     """
     verdicts = {}
     for method, finding in findings.items():
-        rejected = finding.refused or _rejection_reason(finding, findings, closed_form, doubt)
+        rejected = finding.refused or _explain_rejection(finding, findings, closed_form, doubt)
         losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widen(doubt)
         verdicts[method] = replace(finding, losses=losses, refused=rejected)
     return verdicts
 
 
-def _rejection_reason(
+def _explain_rejection(
     finding: Finding, findings: Mapping[Method, Finding], closed_form: Estimate | None, doubt: float
 ) -> str:
     losses = finding.losses
@@ -85,8 +85,8 @@ def _rejection_reason(
             # A few incidents may not include the large ones, so their bytes refute only a smaller estimate.
             witnesses.append((name, "lost bytes", own.size_bytes, other.losses.size_bytes, True))
     for name, what, ours, theirs, is_bound in witnesses:
-        below = 0.0 if finding.left_out else theirs.errors_above(ours)
-        above = 0.0 if is_bound else ours.errors_above(theirs)
+        below = 0.0 if finding.left_out else theirs.count_errors_above(ours)
+        above = 0.0 if is_bound else ours.count_errors_above(theirs)
         if max(below, above) > MAX_ERRORS:
             return (
                 f"it lies {max(below, above):.1f} standard errors {'below' if below else 'above'} {name} "

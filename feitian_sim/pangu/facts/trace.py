@@ -13,7 +13,7 @@ from feitian_sim.kernel import Fact, fact
 from feitian_sim.pangu.content.extents import Extent
 
 
-def content_of(extents: Iterable[Extent]) -> str:
+def format_content(extents: Iterable[Extent]) -> str:
     """Format extents as the ``content`` string of a trace fact."""
     return " ".join(map(_format_extent, extents))
 
@@ -401,7 +401,7 @@ class FileRead(Fact):
     end_bytes: int = -1
 
 
-def values_of(values: Iterable[bytes]) -> str:
+def format_block_values(values: Iterable[bytes]) -> str:
     """Format block values for a trace fact: URL-quoted, separated by spaces, with ``(zeros)`` for an empty one."""
     return " ".join([quote_from_bytes(value) or "(zeros)" for value in values])
 

@@ -40,7 +40,7 @@ from feitian_sim.pangu.invariants.replicas import DamageIsNotServed, ReplicasHol
 from feitian_sim.pangu.invariants.stripes import ParitiesComeFirst, PiecesComeBack, StripesDecode
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Pangu."""
     reads, blocks = ReadsAreAsWritten(), BlocksAreAsWritten()
     safety: list[Invariant] = [

@@ -62,18 +62,18 @@ class KnowsBlockServers(Invariant):
         super().__init__()
         self._servers: dict[str, set[str]] = {}
 
-    def owner_of(self, path: str) -> str:
+    def get_object_name(self, path: str) -> str:
         """Return the name of the object that the file at ``path`` stores; by default the path itself."""
         return path
 
-    def servers_of(self, name: str) -> Set[str]:
+    def get_servers(self, name: str) -> Set[str]:
         """Return the machines that were ever sent a write of the object ``name``."""
         return self._servers.get(name, frozenset())
 
     @on("pangu.replicas_addressed")
     def _on_replicas_addressed(self, now_ns: int, fact: trace_facts.ReplicasAddressed) -> None:
         machines = (address.removeprefix("tcp://").rpartition(":")[0] for address in fact.addresses.split())
-        self._servers.setdefault(self.owner_of(fact.path), set()).update(machines)
+        self._servers.setdefault(self.get_object_name(fact.path), set()).update(machines)
 
 
 class KnowsCacheLosses(KnowsBlockServers):
@@ -85,7 +85,7 @@ class KnowsCacheLosses(KnowsBlockServers):
 
     def has_lost_cache(self, name: str, from_ns: int, until_ns: int) -> bool:
         """Return whether a server of the object ``name`` crashed or had a disk error within this interval."""
-        times_ns = (time_ns for server in self.servers_of(name) for time_ns in self._losses_ns.get(server, ()))
+        times_ns = (time_ns for server in self.get_servers(name) for time_ns in self._losses_ns.get(server, ()))
         return any(from_ns <= time_ns <= until_ns for time_ns in times_ns)
 
     @on("hardware.machine_crashed")

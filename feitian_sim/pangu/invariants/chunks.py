@@ -258,7 +258,7 @@ class ScrubFindsDamage(Invariant):
     @on("hardware.disk_damaged")
     def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage in ("rot", "sector-error") and fact.what.startswith("chunk "):
-            replica = _machine(fact.disk), int(fact.what.split()[1])
+            replica = _parse_machine_name(fact.disk), int(fact.what.split()[1])
             if replica not in self._aside:
                 self._damaged.setdefault(replica, now_ns)
         elif fact.damage == "wiped":
@@ -267,7 +267,7 @@ class ScrubFindsDamage(Invariant):
     @on("hardware.disk_failed")
     def _on_disk_lost(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.DiskDamaged) -> None:
         for known in (self._damaged, self._aside):
-            for replica in [key for key in known if key[0] == _machine(fact.disk)]:
+            for replica in [key for key in known if key[0] == _parse_machine_name(fact.disk)]:
                 del known[replica]
 
     @on("hardware.process_ended")
@@ -309,5 +309,5 @@ class ScrubFindsDamage(Invariant):
                 )
 
 
-def _machine(disk: str) -> str:
+def _parse_machine_name(disk: str) -> str:
     return disk.rpartition("/")[0]

@@ -47,14 +47,14 @@ class FileSystem(Deterministic):
 
     reads = frozenset({"exists", "size", "names"})
 
-    def initial(self) -> Tree:
+    def create_initial_state(self) -> Tree:
         """The empty file system."""
         return Tree()
 
     def apply(self, state: Tree, op: str, argument: Any) -> tuple[object, Tree]:
         """Apply ``op`` and return its result and the new state; the module docstring lists the operations."""
         if op in ("names", "make_directory", "remove_directory"):
-            return self._directory(state, op, argument)
+            return self._apply_directory_op(state, op, argument)
         path, *rest = (argument,) if isinstance(argument, str) else argument
         files = dict(state.files)
         file = files.get(path)
@@ -99,7 +99,7 @@ class FileSystem(Deterministic):
         if path in files:
             return Rejection.EXISTS, state
         after = self._with(state, files | {path: file})
-        return None, after._replace(directories=_with_parents(state.directories, parent(path)))
+        return None, after._replace(directories=_with_parents(state.directories, get_parent(path)))
 
     def _undelete(self, state: Tree, path: str) -> tuple[object, Tree]:
         deleted = dict(state.deleted)
@@ -114,13 +114,13 @@ class FileSystem(Deterministic):
         return None, after._replace(deleted=tuple(sorted(deleted.items())))
 
     @staticmethod
-    def _directory(state: Tree, op: str, path: str) -> tuple[object, Tree]:
+    def _apply_directory_op(state: Tree, op: str, path: str) -> tuple[object, Tree]:
         if op == "make_directory":
             return None, state._replace(directories=_with_parents(state.directories, path))
         if path not in state.directories:
             return Rejection.NO_NODE, state
         inside = (*(name for name, _ in state.files), *(name for name in state.directories if name != path))
-        names = tuple(sorted(name[len(path) :] for name in inside if parent(name) == path))
+        names = tuple(sorted(name[len(path) :] for name in inside if get_parent(name) == path))
         if op == "names":
             return names, state
         if names:
@@ -136,7 +136,7 @@ class FileSystem(Deterministic):
         return state._replace(files=tuple(item for item in state.files if item[0] != path))
 
 
-def parent(path: str) -> str:
+def get_parent(path: str) -> str:
     """Return the parent directory of a file or directory."""
     return path[: path.rstrip("/").rfind("/") + 1]
 
@@ -144,5 +144,5 @@ def parent(path: str) -> str:
 def _with_parents(directories: tuple[str, ...], path: str) -> tuple[str, ...]:
     while path not in directories:
         directories = tuple(sorted((*directories, path)))
-        path = parent(path)
+        path = get_parent(path)
     return directories

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from hashlib import blake2b
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.pangu.invariants.file_system_model import parent
+from feitian_sim.pangu.invariants.file_system_model import get_parent
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.facts import trace as trace_facts
@@ -35,7 +35,7 @@ class Chunk:
     #: Whether its blocks can be overwritten, so that it can get new versions after sealing.
     has_blocks: bool = False
 
-    def line(self, number: int) -> str:
+    def format_line(self, number: int) -> str:
         """Return the text that represents this chunk in the hash of the tree."""
         return f"c {number} {self.version} {self.length_bytes}"
 
@@ -62,8 +62,9 @@ class FileTreeModel:
     def apply(self, fact: trace_facts.RecordChosen) -> str:
         """Apply the next record. Returns the rule that it breaks; empty when it breaks none."""
         rules: dict[str, Callable[[Any], str]] = {
-            "create": self._create, "directory": self._directory, "delete": self._delete, "rename": self._rename,
-            "add": self._add, "seal": self._seal, "blocks": self._blocks, "abandon": self._abandon, "raise": self._raise,
+            "create": self._create, "directory": self._make_directory, "delete": self._delete, "rename": self._rename,
+            "add": self._add, "seal": self._seal, "blocks": self._seal_blocks, "abandon": self._abandon,
+            "raise": self._raise,
             "truncate": self._truncate, "snapshot": self._snapshot,
         }  # fmt: skip
         rule = rules.get(fact.op)
@@ -77,7 +78,7 @@ class FileTreeModel:
     def _create(self, fact: trace_facts.RecordChosen) -> str:
         if self._is_taken(fact.path):
             return f"{fact.path} is there already"
-        self._make(parent(fact.path))
+        self._make(get_parent(fact.path))
         self._put(fact.path, [])
         return ""
 
@@ -85,11 +86,11 @@ class FileTreeModel:
         if self._is_taken(fact.other):
             return f"{fact.other} is there already"
         if not fact.other.startswith(_DATASET):
-            self._make(parent(fact.other))
+            self._make(get_parent(fact.other))
             self._put(fact.other, [])
         return ""
 
-    def _directory(self, fact: trace_facts.RecordChosen) -> str:
+    def _make_directory(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path[:-1] in self.files:
             return f"{fact.path[:-1]} is a file"
         self._make(fact.path)
@@ -114,10 +115,10 @@ class FileTreeModel:
         if self._is_taken(fact.other):
             return f"{fact.other} is there already"
         chunks = self._take(fact.path)
-        self._make(parent(fact.other))
+        self._make(get_parent(fact.other))
         self._put(fact.other, chunks)
         for entry in chunks:
-            self.chunks[_number(entry)].path = fact.other
+            self.chunks[_parse_chunk_number(entry)].path = fact.other
         return ""
 
     def _snapshot(self, fact: trace_facts.RecordChosen) -> str:
@@ -127,14 +128,14 @@ class FileTreeModel:
             return f"{fact.other} is there already"
         entries = self.files[fact.path]
         for entry in entries:
-            number = _number(entry)
+            number = _parse_chunk_number(entry)
             if self.chunks[number].length_bytes == _OPEN:
                 return f"chunk {number} of {fact.path} is open: what is added to it would be in the snapshot too"
             if self.chunks[number].has_blocks:
                 return f"chunk {number} of {fact.path} can be overwritten: that would change the snapshot too"
             self.chunks[number].files += 1
-            self.sum ^= _hash(self.chunks[number].line(number))
-        self._make(parent(fact.other))
+            self.sum ^= _hash(self.chunks[number].format_line(number))
+        self._make(get_parent(fact.other))
         self._put(fact.other, entries)
         return ""
 
@@ -143,11 +144,11 @@ class FileTreeModel:
             return f"{fact.path} is no file"
         left, kept, entries = fact.number, [], self._take(fact.path)
         for entry in entries:
-            length = self._bytes(entry)
+            length = self._get_entry_bytes(entry)
             if length == _OPEN:
-                return f"chunk {_number(entry)} of {fact.path} is open"
+                return f"chunk {_parse_chunk_number(entry)} of {fact.path} is open"
             if left:
-                kept.append(entry if length <= left else f"{_number(entry)}:{left}")
+                kept.append(entry if length <= left else f"{_parse_chunk_number(entry)}:{left}")
                 left -= min(left, length)
         self._put(fact.path, kept)
         self._release(entries[len(kept) :])
@@ -160,7 +161,7 @@ class FileTreeModel:
             return f"chunk {fact.chunk} was given away before"
         self.named[fact.chunk] = None
         self.chunks[fact.chunk] = made = Chunk(fact.path)
-        self.sum ^= _hash(made.line(fact.chunk))
+        self.sum ^= _hash(made.format_line(fact.chunk))
         self._put(fact.path, [*self._take(fact.path), str(fact.chunk)])
         return ""
 
@@ -173,11 +174,11 @@ class FileTreeModel:
         self._change(fact.chunk, chunk.version, fact.number)
         return ""
 
-    def _blocks(self, fact: trace_facts.RecordChosen) -> str:
-        wrong = self._seal(fact)
-        if not wrong:
+    def _seal_blocks(self, fact: trace_facts.RecordChosen) -> str:
+        problem = self._seal(fact)
+        if not problem:
             self.chunks[fact.chunk].has_blocks = True
-        return wrong
+        return problem
 
     def _raise(self, fact: trace_facts.RecordChosen) -> str:
         chunk = self.chunks.get(fact.chunk)
@@ -194,7 +195,7 @@ class FileTreeModel:
             return ""
         if chunk.length_bytes != _OPEN:
             return f"chunk {fact.chunk} is sealed: what it holds is acknowledged"
-        self.sum ^= _hash(self.chunks.pop(fact.chunk).line(fact.chunk))
+        self.sum ^= _hash(self.chunks.pop(fact.chunk).format_line(fact.chunk))
         self._put(chunk.path, [entry for entry in self._take(chunk.path) if entry != str(fact.chunk)])
         return ""
 
@@ -210,41 +211,41 @@ class FileTreeModel:
         while path and path not in self.directories:
             self.directories[path] = None
             self.sum ^= _hash(f"d {path}")
-            path = parent(path)
+            path = get_parent(path)
 
-    def _bytes(self, entry: str) -> int:
-        return int(entry.partition(":")[2] or self.chunks[_number(entry)].length_bytes)
+    def _get_entry_bytes(self, entry: str) -> int:
+        return int(entry.partition(":")[2] or self.chunks[_parse_chunk_number(entry)].length_bytes)
 
     def _release(self, entries: list[str]) -> None:
         """Release a file's references to these chunks."""
-        for number in map(_number, entries):
+        for number in map(_parse_chunk_number, entries):
             chunk = self.chunks[number]
-            self.sum ^= _hash(chunk.line(number))
+            self.sum ^= _hash(chunk.format_line(number))
             chunk.files -= 1
             if not chunk.files:
                 del self.chunks[number]
 
     def _put(self, path: str, chunks: list[str]) -> None:
         self.files[path] = chunks
-        self.sum ^= _file_hash(path, chunks)
+        self.sum ^= _hash_file(path, chunks)
 
     def _take(self, path: str) -> list[str]:
         chunks = self.files.pop(path)
-        self.sum ^= _file_hash(path, chunks)
+        self.sum ^= _hash_file(path, chunks)
         return chunks
 
     def _change(self, number: int, version: int, length_bytes: int) -> None:
         chunk = self.chunks[number]
-        self.sum ^= _hash(chunk.line(number))
+        self.sum ^= _hash(chunk.format_line(number))
         chunk.version, chunk.length_bytes = version, length_bytes
-        self.sum ^= _hash(chunk.line(number))
+        self.sum ^= _hash(chunk.format_line(number))
 
 
-def _number(entry: str) -> int:
+def _parse_chunk_number(entry: str) -> int:
     return int(entry.partition(":")[0])
 
 
-def _file_hash(path: str, chunks: list[str]) -> int:
+def _hash_file(path: str, chunks: list[str]) -> int:
     return _hash(" ".join(["f", path, *chunks]))
 
 

@@ -104,7 +104,7 @@ class NothingAcknowledgedIsLost(KnowsBlockServers):
             return
         # A damaged replica may have been the only one at that moment.
         unnoticed = [is_silent for chunk in chunks for is_silent in self._damaged.get(chunk, {}).values()]
-        unnoticed += [True] if fact.has_blocks and self.servers_of(fact.path) & self._lost_journals else []
+        unnoticed += [True] if fact.has_blocks and self.get_servers(fact.path) & self._lost_journals else []
         destroyed = {server for chunk in chunks for server in self._destroyed.get(chunk, ())}
         text = f"{fact.path} has lost acknowledged {fact.lost}: {f'chunk {fact.chunks}' if chunks else 'its name'}"
         if unnoticed or len(destroyed) > self._budget:
@@ -409,7 +409,7 @@ class FilesAreServedAgain(KnowsBlockServers):
         return now_ns - max(start_ns, self._from_ns) >= self._stall_ns
 
     def _report_stall(self, now_ns: int, path: str, what: str) -> None:
-        if not self.excuse("data-damaged", path in self._damaged or self.servers_of(path) & self._lost_journals):
+        if not self.excuse("data-damaged", path in self._damaged or self.get_servers(path) & self._lost_journals):
             self.violate(now_ns, f"{what} has stalled for {self._stall_ns / 1e9:g} s in a healthy core")
 
     @on("history.invoked")

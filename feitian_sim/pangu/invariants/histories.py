@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.models import Rejection
-from feitian_sim.pangu.invariants.file_system_model import FileSystem, parent
+from feitian_sim.pangu.invariants.file_system_model import FileSystem, get_parent
 
 #: Operations on files, whose names are the same in the model.
 _FILES = ("create", "write", "delete", "undelete", "rename", "exists", "snapshot", "truncate", "size", "open", "close")
@@ -31,7 +31,7 @@ class LinearizableTree(Linearizable):
 
         All files of a load count as one object, since a rename touches two names and a listing touches all.
         """
-        return fact.load, _file_argument(fact, op)
+        return fact.load, _build_file_argument(fact, op)
 
     def parse_result(self, op: str, text: str) -> Any:
         """Parse the recorded result ``text`` of ``op`` into the value that the model returns."""
@@ -47,10 +47,10 @@ class LinearizableTree(Linearizable):
         return None
 
 
-def _file_argument(fact: protocols.Invoked, op: str) -> Any:
+def _build_file_argument(fact: protocols.Invoked, op: str) -> Any:
     match op:
         case "names" | "make_directory" | "remove_directory":
-            return parent(fact.key)
+            return get_parent(fact.key)
         case "rename" | "snapshot":
             return fact.key, fact.argument
         case "write":

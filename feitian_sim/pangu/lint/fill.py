@@ -16,7 +16,7 @@ from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.initial_fill import weigh_groups_by_fill
 from feitian_sim.pangu.placement.spread import with_spread
-from feitian_sim.pangu.survey.low_fill import low_fill_warning
+from feitian_sim.pangu.survey.low_fill import describe_low_fill
 from feitian_sim.runtime.lint import LintContext
 
 #: Differences of fill (ratio) up to this get no warning.
@@ -27,14 +27,14 @@ _TRIAL_REPLICAS, _TRIAL_SERVERS = 200, 2000
 
 def fill_is_reproduced(scenario: LintContext) -> Iterator[Problem]:
     """Warn if the dataset's size, the placement policy or its rule keeps machines from their stated fill."""
-    cluster, pangu = scenario.cluster, scenario.config(PanguConfig)
+    cluster, pangu = scenario.cluster, scenario.find_config(PanguConfig)
     used, fills, key = cluster.initial_used_bytes, cluster.initial_fill, ("cluster", "machine_list")
     if used is None or fills is None or not any(used) or pangu is None or pangu.dataset is None:
         return
     raw_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count
     if abs(raw_bytes - sum(used)) > _TOLERANCE * sum(used):
         size_key = "bytes" if pangu.dataset.fill is None else "fill"
-        yield scenario.problem(
+        yield scenario.create_problem(
             ("pangu", "dataset", size_key),
             f"the dataset takes {format_rounded_size(raw_bytes)} raw, and the column fill of the machine list says "
             f"{format_rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave "
@@ -49,13 +49,13 @@ def fill_is_reproduced(scenario: LintContext) -> Iterator[Problem]:
     if policy.has_fixed_groups and not (policy.remaps_groups and cluster.initial_disk_fill):
         followers = [name for name, kind in POLICIES.items() if not kind.has_fixed_groups]
         if max(stated) - min(stated) > 2 * _TOLERANCE:
-            yield scenario.problem(
+            yield scenario.create_problem(
                 ("pangu", "placement"),
                 f"this policy decides each machine's share of the dataset, so only the total of the column fill is kept, "
                 f"not its range of {min(stated):.0%} to {max(stated):.0%} ({', '.join(followers)} keep that)",
             )
     elif _is_trial_quick(policy, cluster) and (problem := _try_placement(policy, cluster, pangu, used)):
-        yield scenario.problem(key, problem)
+        yield scenario.create_problem(key, problem)
 
 
 def _is_trial_quick(policy: PlacementPolicy, cluster: ClusterConfig) -> bool:
@@ -66,7 +66,7 @@ def _is_trial_quick(policy: PlacementPolicy, cluster: ClusterConfig) -> bool:
 def _try_placement(policy: PlacementPolicy, cluster: ClusterConfig, pangu: PanguConfig, used: tuple[int, ...]) -> str:
     """Place a small dataset, and describe the machine that is farthest from its fill; empty if all are close."""
     names, kinds = zip(*cluster.inventory.list_servers(), strict=True)
-    racks = np.repeat(np.arange(cluster.racks), [len(rack) for rack in cluster.inventory.by_rack()])
+    racks = np.repeat(np.arange(cluster.racks), [len(rack) for rack in cluster.inventory.list_kinds_by_rack()])
     view = ClusterView(
         names,
         racks,
@@ -102,12 +102,12 @@ def _try_placement(policy: PlacementPolicy, cluster: ClusterConfig, pangu: Pangu
     )
 
 
-def surveyed_disks_are_filled(scenario: LintContext) -> Iterator[Problem]:
+def check_survey_fill(scenario: LintContext) -> Iterator[Problem]:
     """Warn if ``pangu.survey`` would report the risks of a nearly empty cluster. Validations are exempt."""
-    pangu, cluster = scenario.config(PanguConfig), scenario.cluster
+    pangu, cluster = scenario.find_config(PanguConfig), scenario.cluster
     if pangu is None or pangu.survey is None or scenario.source.data.get("validation") is not None:
         return
     if not scenario.is_valid(("pangu",), ("cluster",)):
         return
-    if warning := low_fill_warning(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
-        yield scenario.problem(("pangu", "survey"), warning)
+    if warning := describe_low_fill(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
+        yield scenario.create_problem(("pangu", "survey"), warning)

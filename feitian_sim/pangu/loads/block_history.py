@@ -13,7 +13,7 @@ from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
-from feitian_sim.pangu.loads.context import note_answer, pangu_clients
+from feitian_sim.pangu.loads.context import create_pangu_clients, note_answer
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadStopping
 
@@ -29,7 +29,7 @@ class BlockHistory:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
-        self._clients = pangu_clients(context, self.name, self.config.clients, "online")
+        self._clients = create_pangu_clients(context, self.name, self.config.clients, "online")
         numbers = range(self.config.clients)
         self._draws = [context.stream(self.name, f"client-{number}", "choice") for number in numbers]
         self._pauses = [context.stream(self.name, f"client-{number}", "think") for number in numbers]
@@ -62,7 +62,7 @@ class BlockHistory:
                     yield from file.close()
                 elif draw.uniform() < 0.5:
                     # The client dies in the middle of a write.
-                    self._sim.process(self._last_write(number, file))
+                    self._sim.process(self._issue_last_write(number, file))
                 else:
                     yield self._sim.timeout(config.abandon_duration.sample(self._pauses[number]))
                     yield from self._use(number, file)
@@ -102,7 +102,7 @@ class BlockHistory:
             offset, size_bytes = first * block_bytes, count * block_bytes
             try:
                 if choice < 0.5:
-                    yield from file.write(offset, size_bytes, [self._value(number) for _ in range(count)])
+                    yield from file.write(offset, size_bytes, [self._generate_value(number) for _ in range(count)])
                 elif choice < 0.85:
                     yield from file.read(offset, size_bytes)
                 else:
@@ -111,15 +111,15 @@ class BlockHistory:
                 return error
         return None
 
-    def _last_write(self, number: int, file: BlockFile) -> Steps:
+    def _issue_last_write(self, number: int, file: BlockFile) -> Steps:
         place = self._draws[number].integer(file.size_bytes // file.block_bytes)
         try:
-            yield from file.write(place * file.block_bytes, file.block_bytes, [self._value(number)])
+            yield from file.write(place * file.block_bytes, file.block_bytes, [self._generate_value(number)])
         except SimulatedError:
             # No client waits for it.
             return
 
-    def _value(self, number: int) -> bytes:
+    def _generate_value(self, number: int) -> bytes:
         self._writes[number] += 1
         return f"{self.name}-{number}.{self._writes[number]}".encode()
 

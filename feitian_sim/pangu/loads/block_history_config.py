@@ -6,7 +6,7 @@ from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Size, written
+from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Size, mark_as_text
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
@@ -22,9 +22,11 @@ class BlockHistoryLoad(Load):
     )
     clients: int = Field(default=3, ge=1, le=64, description="Number of clients (count); default 3.")
     files: int = Field(default=2, ge=1, description="Number of files that they share (count); default 2.")
-    file_size: Size = Field(default=written("64KiB"), gt=0, description="Size of each file; default 64KiB.")
+    file_size: Size = Field(default=mark_as_text("64KiB"), gt=0, description="Size of each file; default 64KiB.")
     block_size: Size = Field(
-        default=written("4KiB"), ge=512, description="Size of the blocks, at least a disk sector of 512B; default 4KiB."
+        default=mark_as_text("4KiB"),
+        ge=512,
+        description="Size of the blocks, at least a disk sector of 512B; default 4KiB.",
     )
     max_opens: int = Field(
         default=10, ge=1, description="How often each client opens a file, at most (count); default 10."
@@ -41,7 +43,7 @@ class BlockHistoryLoad(Load):
         "to three blocks (count); default 1. Source: set by the experiment.",
     )
     think: DurationDistribution = Field(
-        default=written("10ms"), description="Pause of a client between operations; default 10ms."
+        default=mark_as_text("10ms"), description="Pause of a client between operations; default 10ms."
     )
     abandon_probability: Ratio = Field(
         default=0.0,
@@ -51,7 +53,7 @@ class BlockHistoryLoad(Load):
         "nothing. Half of these clients wake up later and resume, when another one may have the file; default 0.",
     )
     abandon_duration: DurationDistribution = Field(
-        default=written("2m"), description="For how long such a client is silent; default 2m, as pangu.writer_lease."
+        default=mark_as_text("2m"), description="For how long such a client is silent; default 2m, as pangu.writer_lease."
     )
     stop: Duration | None = Field(default=None, description="No turn starts after this time. Default: the end.")
 

@@ -14,13 +14,13 @@ from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.loads.block_trace_config import BlockTraceLoad
-from feitian_sim.pangu.loads.context import pangu_clients, run_and_report
+from feitian_sim.pangu.loads.context import create_pangu_clients, run_and_report
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.retry import retry_setup
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import FILES_NOT_READY, MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.trace_span import AFTER_THE_END, outside_the_run
+from feitian_sim.workloads.trace_span import AFTER_THE_END, describe_trace_outside_run
 from feitian_sim.workloads.traces.block_io import BlockRequest
 from feitian_sim.workloads.traces.reading import Selection, read_block_requests
 
@@ -46,14 +46,16 @@ class BlockTraceReplay:
             Selection(config.window.start, config.window.length, limit=config.limit),
             self._chunk_bytes,
             keep_going=config.on_bad_row == "drop",
-            reject=lambda request: AFTER_THE_END if end_ns is not None and self._time_ns(request) >= end_ns else "",
+            reject=lambda request: (
+                AFTER_THE_END if end_ns is not None and self._compute_arrival_ns(request) >= end_ns else ""
+            ),
         )
         if end_ns is not None and not trace.account.kept:
-            span = outside_the_run(
+            span = describe_trace_outside_run(
                 trace.span_ns, trace.start_ns, config.start + config.warm, end_ns, "window.start", config.time_scale
             )
             raise ScenarioError(f"load {self.name} has no request in the run: {span}")
-        self._clients = pangu_clients(context, self.name, len(trace.chunks), "online")
+        self._clients = create_pangu_clients(context, self.name, len(trace.chunks), "online")
         limit = None if AFTER_THE_END in trace.account.dropped else trace.account.kept
         self._driver = LoadDriver(
             context, self.name, self._start, workers=None, arrival=None, limit=limit, max_in_flight=config.max_in_flight
@@ -70,20 +72,20 @@ class BlockTraceReplay:
         for number, device in enumerate(self._trace.chunks):
             steps = self._create_file(self._clients[number], f"/{self.name}/{number}", device)
             self._sim.call_at(self.config.start, self._sim.process, steps)
-        self._driver.replay(self._arrival_times())
+        self._driver.replay(self._list_arrival_times())
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         return self._driver.check()
 
-    def _time_ns(self, request: BlockRequest) -> int:
+    def _compute_arrival_ns(self, request: BlockRequest) -> int:
         return self.config.start + self.config.warm + round(request.arrive_ns * self.config.time_scale)
 
-    def _arrival_times(self) -> Iterator[int]:
+    def _list_arrival_times(self) -> Iterator[int]:
         """Yield the time of each request. The driver takes the next time only after this request has arrived."""
         for request in self._trace.requests:
             self._arriving = request
-            yield self._time_ns(request)
+            yield self._compute_arrival_ns(request)
 
     def _create_file(self, client: PanguClient, folder: str, device: str) -> Steps:
         size_bytes, attempts = len(self._trace.chunks[device]) * self._chunk_bytes, count()

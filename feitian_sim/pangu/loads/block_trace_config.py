@@ -6,7 +6,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import BeforeValidator, Field
 
-from feitian_sim.kernel import Duration, Size, written
+from feitian_sim.kernel import Duration, Size, mark_as_text
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT, Load
 from feitian_sim.workloads.traces.block_io import BLOCK_FORMATS
@@ -45,13 +45,13 @@ class BlockTraceLoad(Load):
         default=1.0, gt=0, description="Factor for the times between requests: 0.5 doubles their rate; default 1."
     )
     block_size: Size = Field(
-        default=written("512B"),
+        default=mark_as_text("512B"),
         ge=512,
         description="Blocks of the files, in size units. A request grows to the whole blocks that it touches; larger "
         "blocks are faster to simulate. Default 512B. Source: the sector of the traces, so no request grows.",
     )
     warm: Duration = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         description="Time from the start to the first request, in which the files are created, in time units; default "
         "5s. Source: as for the load online.",
     )

@@ -7,7 +7,7 @@ import math
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.portable_math import plain_sum, powers
+from feitian_sim.kernel.portable_math import powers, sum_sequentially
 from feitian_sim.pangu.loads.config import AppendLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.reads.cache_model import CacheDemand, sum_in_order
 from feitian_sim.workloads.popularity_config import ZipfPopularity
@@ -29,7 +29,7 @@ def estimate_demand(load: ReadLoad | WriteLoad | AppendLoad | MixLoad, file_size
             popularity = powers(np.cumsum(popularity), -load.popularity.exponent)
         sizes = np.minimum(file_sizes, math.inf if load.read_size is None else load.read_size.compute_mean())
         read_bytes = weights["read"] * popularity / sum_in_order(popularity) * sizes
-    total_weight = plain_sum(weights.values())
+    total_weight = sum_sequentially(weights.values())
     cycle_s = _CLIENT_ACCESS_S + (sum_in_order(read_bytes) + written_bytes) / total_weight / _CLIENT_BYTES_PER_S
     rate = load.arrival.rate if load.arrival is not None else (load.clients or 1) / cycle_s
     return rate / total_weight * read_bytes, rate / total_weight * written_bytes

@@ -28,7 +28,7 @@ def count_client_machines(loads: Iterable[object], cluster: ClusterConfig, pangu
         if isinstance(load, ClientLoad | OnlineLoad) and (spacing := _measure_spacing(load, cluster)):
             needed += spacing * _estimate_busy_machines(load, cluster, pangu, kuafu) / _MAX_BUSY_RATIO
             processes = load.processes if isinstance(load, OnlineLoad) else math.inf
-            max_clients = max(max_clients, spacing * min(processes, load.client_count(cluster.server_count) or math.inf))
+            max_clients = max(max_clients, spacing * min(processes, load.count_clients(cluster.server_count) or math.inf))
     # Each load starts at the first machine, and a client uses only one.
     return math.ceil(min(needed, max_clients, cluster.server_count / _MAX_BUSY_RATIO))
 
@@ -95,7 +95,7 @@ def _estimate_busy_machines(
         disks_per_s = 0.0
         for group in machine.disk_groups:
             disk = group.config
-            access_s = disk.positioning_ns(disk.max_depth) / SECOND
+            access_s = disk.compute_positioning_ns(disk.max_depth) / SECOND
             disks_per_s += group.count / max(access_s, 8 * disk_bytes / disk.head_bandwidth)
             # A client has one chunk or stripe in transit.
             fastest_s = min(fastest_s, access_s + 8 * size_bytes / pangu.stripe_chunks / disk.head_bandwidth)
@@ -107,5 +107,7 @@ def _estimate_busy_machines(
         asked_per_s = load.arrival.rate * (factor + math.fsum(crowd.factor - 1 for crowd in load.crowds))
     else:
         think_s = load.think.compute_mean() / SECOND if load.think else 0.0
-        asked_per_s = (load.client_count(cluster.server_count) or 0) / (think_s + max(fastest_s, client_s, 2 * message_s))
+        asked_per_s = (load.count_clients(cluster.server_count) or 0) / (
+            think_s + max(fastest_s, client_s, 2 * message_s)
+        )
     return min(asked_per_s, served_per_s) * client_s

@@ -13,12 +13,12 @@ from feitian_sim.kernel import (
     IntervalDistribution,
     Size,
     SizeDistribution,
-    written,
+    mark_as_text,
 )
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad, find_script_problems
 from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
 from feitian_sim.workloads.popularity_config import Popularity
 
@@ -73,7 +73,7 @@ class ReadLoad(ClientLoad):
         default=None, description="Bytes of each read, at a uniformly drawn offset. Default: the whole file."
     )
     over: str = Field(default="dataset", description="Whose files: dataset, or the name of a load. Default dataset.")
-    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+    popularity: Popularity = Field(default=mark_as_text("uniform"), description=_POPULARITY)
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
@@ -93,19 +93,19 @@ class AppendLoad(ClientLoad):
         description="How many files the load creates and appends to; default 1. Source: the one shared log of "
         "GFS, SOSP 2003, sec. 6.1.3.",
     )
-    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+    popularity: Popularity = Field(default=mark_as_text("uniform"), description=_POPULARITY)
 
 
 class MixRatios(OperationMix, OneValue):
     """Relative frequencies of operations."""
 
-    read: float = weight("reads")
-    write: float = weight("writes of new files")
-    append: float = weight("record appends")
-    snapshot: float = weight("snapshots of the files that are appended to")
-    truncate: float = weight("truncations of the files that are appended to, to a drawn size")
-    rename: float = weight("renamings of files written or snapshotted")
-    delete: float = weight("deletions of files written or snapshotted")
+    read: float = declare_weight("reads")
+    write: float = declare_weight("writes of new files")
+    append: float = declare_weight("record appends")
+    snapshot: float = declare_weight("snapshots of the files that are appended to")
+    truncate: float = declare_weight("truncations of the files that are appended to, to a drawn size")
+    rename: float = declare_weight("renamings of files written or snapshotted")
+    delete: float = declare_weight("deletions of files written or snapshotted")
 
     @model_validator(mode="after")
     def _check_weights(self) -> MixRatios:
@@ -132,7 +132,7 @@ class MixLoad(ClientLoad):
     over: str = Field(
         default="dataset", description="Whose files are read: dataset, own, or the name of a load. Default dataset."
     )
-    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+    popularity: Popularity = Field(default=mark_as_text("uniform"), description=_POPULARITY)
 
     @model_validator(mode="after")
     def _check_sizes(self) -> MixLoad:
@@ -164,16 +164,16 @@ class LogHistoryLoad(Load):
         "with a pause of think (count); default 0. Source: set by the experiment.",
     )
     record_size: SizeDistribution = Field(
-        default=written("4KiB"), description="Size of a record; default 4KiB. Source: a page, as databases log them."
+        default=mark_as_text("4KiB"), description="Size of a record; default 4KiB. Source: a page, as databases log them."
     )
     outstanding: int = Field(
         default=4, ge=1, description="Appends of a writer in flight at once (count); default 4. Source: a group commit."
     )
     think: DurationDistribution = Field(
-        default=written("10ms"), description="Pause before the next append after one has ended; default 10ms."
+        default=mark_as_text("10ms"), description="Pause before the next append after one has ended; default 10ms."
     )
     keep: IntervalDistribution = Field(
-        default=written("1s"), description="Time after which the next client takes a log over; default 1s."
+        default=mark_as_text("1s"), description="Time after which the next client takes a log over; default 1s."
     )
     stop: Duration = Field(
         gt=0, description="Then each log is taken over for the last time, read, sealed, and read again; no default."
@@ -183,21 +183,21 @@ class LogHistoryLoad(Load):
 class FileHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of file operations."""
 
-    create: float = weight("creations of empty files", 4)
-    rename: float = weight("renamings to another name", 2)
-    delete: float = weight("deletions", 2)
-    list: float = weight("listings of the directory", 2)
-    exists: float = weight("checks whether a file exists", 2)
-    write: float = weight("creations with content, as a snapshot of a file of file_size")
-    snapshot: float = weight("snapshots under another name")
-    truncate: float = weight("truncations to a drawn size")
-    size: float = weight("queries of the size")
-    read: float = weight("reads of a whole file")
-    undelete: float = weight("deleted files brought back, which needs pangu.reclaim_after")
-    open: float = weight("files opened to be written to alone")
-    close: float = weight("files closed again")
-    make_directory: float = weight("directories made")
-    remove_directory: float = weight("directories removed")
+    create: float = declare_weight("creations of empty files", 4)
+    rename: float = declare_weight("renamings to another name", 2)
+    delete: float = declare_weight("deletions", 2)
+    list: float = declare_weight("listings of the directory", 2)
+    exists: float = declare_weight("checks whether a file exists", 2)
+    write: float = declare_weight("creations with content, as a snapshot of a file of file_size")
+    snapshot: float = declare_weight("snapshots under another name")
+    truncate: float = declare_weight("truncations to a drawn size")
+    size: float = declare_weight("queries of the size")
+    read: float = declare_weight("reads of a whole file")
+    undelete: float = declare_weight("deleted files brought back, which needs pangu.reclaim_after")
+    open: float = declare_weight("files opened to be written to alone")
+    close: float = declare_weight("files closed again")
+    make_directory: float = declare_weight("directories made")
+    remove_directory: float = declare_weight("directories removed")
 
 
 class FileHistoryLoad(HistoryLoad):
@@ -213,15 +213,15 @@ class FileHistoryLoad(HistoryLoad):
         description="Number of directories below the load's own into which the files are spread (count); default 0.",
     )
     file_size: Size = Field(
-        default=written("256KiB"),
+        default=mark_as_text("256KiB"),
         gt=0,
         description="Size of the files made by ratios.write, at most a chunk, so that a read sees one moment; default "
         "256KiB.",
     )
 
-    def key(self, number: int) -> str:
+    def format_key(self, number: int) -> str:
         """The path of a file below the load's directory."""
-        name = super().key(number)
+        name = super().format_key(number)
         return f"d{number % self.directories}/{name}" if self.directories else name
 
     def problems(self, scope: LoadScope) -> list[str]:

@@ -16,7 +16,7 @@ class _FilesByLoad(dict[str, OwnFiles]):
     """The files that each load has written, by the name of the load."""
 
 
-def pangu_clients(
+def create_pangu_clients(
     context: LoadContext, load: str, count: int, traffic_class: TrafficClass = "normal"
 ) -> list[PanguClient]:
     """Create clients named ``load-0``, ``load-1``, ..., assigned round-robin to the client machines."""
@@ -26,7 +26,7 @@ def pangu_clients(
     ]
 
 
-def own_files(context: LoadContext, load: str) -> OwnFiles:
+def get_own_files(context: LoadContext, load: str) -> OwnFiles:
     """Return the list of files written by ``load``."""
     return context.shared(_FilesByLoad).setdefault(load, OwnFiles(context.sim))
 
@@ -35,7 +35,7 @@ def files(context: LoadContext, load: str, over: str) -> Files:
     """Return the files selected by ``over``: "dataset", "own", or the name of another load."""
     if over == "dataset":
         return DatasetFiles(context.sim, context.cell(PanguCell))
-    return own_files(context, load if over == "own" else over)
+    return get_own_files(context, load if over == "own" else over)
 
 
 def note_answer(sim: Simulation, load: str, error: SimulatedError) -> None:

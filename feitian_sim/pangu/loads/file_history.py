@@ -13,7 +13,7 @@ from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.loads.config import FileHistoryLoad
-from feitian_sim.pangu.loads.context import note_answer, pangu_clients
+from feitian_sim.pangu.loads.context import create_pangu_clients, note_answer
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 
@@ -37,7 +37,7 @@ class FileHistory(HistoryOfSteps):
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
-        self._clients = pangu_clients(context, self.name, self.config.clients)
+        self._clients = create_pangu_clients(context, self.name, self.config.clients)
         numbers = range(self.config.clients)
         self._targets = [context.stream(self.name, f"client-{number}", "target") for number in numbers]
         self._content = self._sim.event()
@@ -67,14 +67,14 @@ class FileHistory(HistoryOfSteps):
         target = self._targets[client].uniform()
         match op:
             case "rename" | "snapshot":
-                return self.config.key(int(target * self.config.files))
+                return self.config.format_key(int(target * self.config.files))
             case "truncate":
                 return str(int(target * self.config.file_size))
             case "write":
                 return str(self.config.file_size)
         return ""
 
-    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+    def classify_error(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`. An operation that failed without an error code may take effect later."""
         note_answer(self._sim, self.name, error)
         code = getattr(error, "code", None)
@@ -82,7 +82,7 @@ class FileHistory(HistoryOfSteps):
             return "ok", f"!{code}"
         return "fail" if code is not None or op in _READS else "unknown", str(error)
 
-    def steps(self, client: int, planned: PlannedOperation) -> Steps:
+    def execute_operation(self, client: int, planned: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
         files, top = self._clients[client], f"/{self.name}/"
         path = top + planned.key

@@ -19,9 +19,9 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.loads.cache_demand import estimate_demand
 from feitian_sim.pangu.loads.config import AppendLoad, ReadLoad, WriteLoad
-from feitian_sim.pangu.loads.context import files, own_files, run_and_report
+from feitian_sim.pangu.loads.context import files, get_own_files, run_and_report
 from feitian_sim.pangu.loads.files import Files, OwnFiles
-from feitian_sim.pangu.loads.operations import FileLoadConfig, Op, Operations, Planned, part_of
+from feitian_sim.pangu.loads.operations import FileLoadConfig, Op, Operations, Planned, compute_read_range
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
@@ -57,7 +57,7 @@ class FileLoad:
             # With such churn, placement depends on how old each server's report of its disk use is.
             self._cell.heartbeats.stop_eliding()
         self._machines = context.client_machines
-        self._written: OwnFiles = own_files(context, self.name)
+        self._written: OwnFiles = get_own_files(context, self.name)
         # The files that loads may read ``over`` this one: for a mix, those that it writes.
         appends_alone = isinstance(self.config, AppendLoad)
         self._appended = self._written if appends_alone else OwnFiles(self._sim)
@@ -97,20 +97,20 @@ class FileLoad:
             self._deleter = self._cell.client(self._machines[0], f"{self.name}-expiry")
         if self.config.arrival is not None:
             for number in range(len(self._machines)):
-                self._client(number)
+                self._ensure_client(number)
         self.driver.start()
 
     def _appends(self) -> bool:
         ratios = getattr(self.config, "ratios", None)
         return ratios is None or bool(ratios.append)
 
-    def _client(self, number: int) -> PanguClient:
+    def _ensure_client(self, number: int) -> PanguClient:
         if number not in self._clients:
             machine, name = self._machines[number % len(self._machines)], f"{self.name}-{number}"
             self._clients[number] = self._cell.client(machine, name, self.name, self.config.traffic_class)
         return self._clients[number]
 
-    def _operations(self, entity: str) -> Operations:
+    def _create_operations(self, entity: str) -> Operations:
         return Operations(self.config, lambda purpose: self._context.stream(self.name, entity, purpose))
 
     def _make_files(self, count: int) -> Steps:
@@ -132,22 +132,26 @@ class FileLoad:
 
     def _plan_arrival(self) -> tuple[str, str]:
         """Draw the operation of an arrival, even one that is then dropped, so that drops shift no later draw."""
-        self._arrived = self._operations("arrivals").next()
+        self._arrived = self._create_operations("arrivals").draw_next()
         return self._arrived.op, "" if self._files_for(self._arrived) else "there was no file yet"
 
     def _plan_for_client(self, number: int) -> simpy.Event | None:
         """Draw a closed-loop client's next operation; return the event to wait for if it has no file yet."""
-        self._client(number)
+        self._ensure_client(number)
         planned = self._planned.get(number)
         while planned is None or (planned.op in ("rename", "delete") and not self._files_for(planned)):
-            planned = self._planned[number] = self._operations(f"client-{number}").next()
-        return None if self._files_for(planned) else self._files_of(planned).more()
+            planned = self._planned[number] = self._create_operations(f"client-{number}").draw_next()
+        return None if self._files_for(planned) else self._choose_files(planned).wait_for_file()
 
     def _start_operation(self, number: int, ended: Ended) -> None:
         if self.config.arrival is not None:
-            client, planned, name = self._client(number % len(self._machines)), self._arrived, f"a{number}"
+            client, planned, name = self._ensure_client(number % len(self._machines)), self._arrived, f"a{number}"
         else:
-            client, planned, name = self._client(number), self._planned.pop(number), f"c{number}-{self._serials[number]}"
+            client, planned, name = (
+                self._ensure_client(number),
+                self._planned.pop(number),
+                f"c{number}-{self._serials[number]}",
+            )
             self._serials[number] += 1
         operation = self._execute(client, planned, *self._choose_file(planned), f"/{self.name}/{name}")
         self._sim.process(run_and_report(operation, ended))
@@ -156,12 +160,12 @@ class FileLoad:
         """Return the path and size of the existing file that an operation uses; a write uses none."""
         if planned.op == "write":
             return "", 0
-        files = self._files_of(planned)
+        files = self._choose_files(planned)
         position = self._choosers[planned.op].position(planned.file_uniform, files.count())
         if planned.op in ("rename", "delete"):
             # Remove it, so that no other operation chooses it.
             return self._written.take(position)
-        return files.path(position), files.size_bytes(position)
+        return files.get_path(position), files.get_size_bytes(position)
 
     def _execute(self, client: PanguClient, planned: Planned, path: str, size_bytes: int, new_path: str) -> Steps:
         match planned.op:
@@ -175,7 +179,7 @@ class FileLoad:
                 assert planned.size_bytes is not None, planned
                 yield from client.append(path, planned.size_bytes)
             case "read":
-                offset, length = part_of(planned, size_bytes)
+                offset, length = compute_read_range(planned, size_bytes)
                 readers = self._read.readers if isinstance(self._read, OwnFiles) else Counter[str]()
                 readers[path] += 1
                 try:
@@ -197,13 +201,13 @@ class FileLoad:
     def _limit_files(self, config: WriteLoad, new_path: str) -> None:
         """Delete the file that a new one replaces, and start the lifetime of the new one."""
         if config.overwrite_after is not None and self._written.count() > config.overwrite_after:
-            self._expire(self._written.path(0))
+            self._expire(self._written.get_path(0))
         if config.lifetime is not None:
             self._sim.call_later(config.lifetime, self._expire, new_path)
 
     def _expire(self, path: str) -> None:
         # Files expire in order, so one that is not the oldest has been replaced already.
-        if self._written.count() and self._written.path(0) == path:
+        if self._written.count() and self._written.get_path(0) == path:
             self._written.take(0)
             self._sim.process(self._delete(path))
 
@@ -221,7 +225,7 @@ class FileLoad:
                     return
                 yield self._sim.timeout(_ERROR_BACKOFF_NS)
 
-    def _files_of(self, planned: Planned) -> Files:
+    def _choose_files(self, planned: Planned) -> Files:
         if planned.op in ("append", "snapshot", "truncate"):
             return self._appended
         if planned.op in ("rename", "delete"):
@@ -232,4 +236,4 @@ class FileLoad:
     def _files_for(self, planned: Planned) -> bool:
         # Renames and deletions leave one file for readers.
         minimum = 2 if planned.op in ("rename", "delete") else 1
-        return planned.op == "write" or self._files_of(planned).count() >= minimum
+        return planned.op == "write" or self._choose_files(planned).count() >= minimum

@@ -18,15 +18,15 @@ class Files(Protocol):
         """The current number of files."""
         ...
 
-    def path(self, position: int) -> str:
+    def get_path(self, position: int) -> str:
         """The path of the file at this position."""
         ...
 
-    def size_bytes(self, position: int) -> int:
+    def get_size_bytes(self, position: int) -> int:
         """The size of the file at this position."""
         ...
 
-    def more(self) -> simpy.Event:
+    def wait_for_file(self) -> simpy.Event:
         """Return an event that fires when a file is added."""
         ...
 
@@ -42,15 +42,15 @@ class DatasetFiles:
         """See :class:`Files`."""
         return self._cell.dataset_paths()
 
-    def path(self, position: int) -> str:
+    def get_path(self, position: int) -> str:
         """See :class:`Files`."""
         return self._cell.dataset_path(position)
 
-    def size_bytes(self, position: int) -> int:
+    def get_size_bytes(self, position: int) -> int:
         """See :class:`Files`."""
         return self._cell.dataset_size_bytes(position)
 
-    def more(self) -> simpy.Event:
+    def wait_for_file(self) -> simpy.Event:
         """Return an event that never fires, because a dataset does not grow."""
         return self._sim.event()
 
@@ -82,14 +82,14 @@ class OwnFiles:
         """See :class:`Files`."""
         return len(self._files)
 
-    def path(self, position: int) -> str:
+    def get_path(self, position: int) -> str:
         """See :class:`Files`."""
         return self._files[position][0]
 
-    def size_bytes(self, position: int) -> int:
+    def get_size_bytes(self, position: int) -> int:
         """See :class:`Files`."""
         return self._files[position][1]
 
-    def more(self) -> simpy.Event:
+    def wait_for_file(self) -> simpy.Event:
         """See :class:`Files`."""
         return self._more

@@ -7,10 +7,10 @@ from typing import Any
 
 from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
-from feitian_sim.pangu.loads.context import pangu_clients
+from feitian_sim.pangu.loads.context import create_pangu_clients
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, build_invalid_request
 
 _BLOCK_BYTES = 4096
 #: More than any cluster holds.
@@ -36,15 +36,15 @@ class PanguTenant(Tenant):
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
-        (self._client,) = pangu_clients(context, name, 1)
+        (self._client,) = create_pangu_clients(context, name, 1)
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         then()
 
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`. Each attempt uses a new directory, since a failed request may take effect later."""
-        self._directory = f"/{self.new_name()}/"
+        self._directory = f"/{self.allocate_name()}/"
         yield from _with_codes(self._make())
         return str((("blocks", "file", "log"), [_BLOCK_BYTES, _BLOCK_BYTES, 0]))
 
@@ -64,7 +64,7 @@ class PanguTenant(Tenant):
             sizes_bytes.append(size_bytes)
         return str((names, sizes_bytes))
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         client, directory = self._client, self._directory
         file, log, blocks, missing = (directory + name for name in ("file", "log", "blocks", "missing"))
@@ -86,7 +86,7 @@ class PanguTenant(Tenant):
             ("create a file of half a block", "unaligned", client.create_blocks, missing, _BLOCK_BYTES // 2),
             ("create a file larger than all disks", "full", client.create_blocks, missing, _TOO_MANY_BYTES),
         )
-        return (wrong(name, expected, self._send, *request) for name, expected, *request in table)
+        return (build_invalid_request(name, expected, self._send, *request) for name, expected, *request in table)
 
     @staticmethod
     def _send(operation: Callable[..., Steps], *args: Any) -> Steps:

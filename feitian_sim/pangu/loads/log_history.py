@@ -17,7 +17,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.loads.config import LogHistoryLoad
-from feitian_sim.pangu.loads.context import note_answer, pangu_clients
+from feitian_sim.pangu.loads.context import create_pangu_clients, note_answer
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadStopping
@@ -39,7 +39,9 @@ class LogHistory:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
         self._context, config = context, self.config
-        self._clients = pangu_clients(context, self.name, config.logs * (config.clients + config.readers), "online")
+        self._clients = create_pangu_clients(
+            context, self.name, config.logs * (config.clients + config.readers), "online"
+        )
         # By log: the event of its next acknowledgement, with the record's offset and size; and its latest snapshot.
         self._acknowledged: dict[str, Any] = {}
         self._snapshots: dict[str, str] = {}

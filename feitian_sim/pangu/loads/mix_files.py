@@ -28,7 +28,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.pangu.loads.online_config import OnlineMix
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import parse_integer, table_rows, text_rows
+from feitian_sim.workloads.traces.rows import parse_integer, read_table_rows, read_text_rows
 
 _BLOCK_BYTES = 4096
 _SECTOR_BYTES = 512
@@ -99,7 +99,7 @@ def _round_to_blocks(size_bytes: float) -> int:
 
 
 def _read_sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
-    for line, (_, _, _, sectors, is_read) in text_rows(path, account, 5, "#"):
+    for line, (_, _, _, sectors, is_read) in read_text_rows(path, account, 5, "#"):
         try:
             yield (
                 ("read" if parse_integer(is_read, "the last field", 0) else "write"),
@@ -110,7 +110,7 @@ def _read_sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, 
 
 
 def _read_scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
-    for line, (op, size) in table_rows(path, account, ("op", "size")):
+    for line, (op, size) in read_table_rows(path, account, ("op", "size")):
         try:
             yield {"28": "read", "2a": "write"}.get(op, op), parse_integer(size, "size", 0)
         except BadRowError as error:

@@ -11,7 +11,7 @@ from itertools import accumulate, count
 
 from feitian_sim.kernel import SimulatedError, Simulation, SizeDistribution, Steps, Stream
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.loads.context import pangu_clients, run_and_report
+from feitian_sim.pangu.loads.context import create_pangu_clients, run_and_report
 from feitian_sim.pangu.loads.mix_files import read_mix
 from feitian_sim.pangu.loads.online_config import MixFile, OnlineLoad, OnlineMix
 from feitian_sim.runtime.retry import retry_setup
@@ -43,7 +43,7 @@ class OnlineProcesses:
         self._mix = mix
         self._processes = [
             _Process(client, self._sim, f"/{self.name}/{number}", self.config, mix)
-            for number, client in enumerate(pangu_clients(context, self.name, self.config.processes, "online"))
+            for number, client in enumerate(create_pangu_clients(context, self.name, self.config.processes, "online"))
         ]
         self._driver = LoadDriver.of(context, self.name, self._start, self.config)
         self._sim.final_probes.append(self._driver.emit_account)
@@ -70,7 +70,7 @@ class OnlineProcesses:
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
-        self._sim.process(run_and_report(process.operation(*self._draw_operation(draws)), ended))
+        self._sim.process(run_and_report(process.execute_operation(*self._draw_operation(draws)), ended))
 
     def _draw_operation(self, draws: Stream) -> tuple[str, int, float]:
         """Sample an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
@@ -129,7 +129,7 @@ class _Process:
 
         return (yield from retry_setup(self._sim, attempt, SimulatedError))
 
-    def operation(self, op: str, size_bytes: int, place: float) -> Steps:
+    def execute_operation(self, op: str, size_bytes: int, place: float) -> Steps:
         """Execute an operation; ``place`` is its relative offset (0 to 1) in the random access file."""
         if not self._made.triggered:
             yield self._made

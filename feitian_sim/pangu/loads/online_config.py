@@ -14,11 +14,11 @@ from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
-from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
 from feitian_sim.workloads.lint import DataFile
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import PacedLoad
 
 
@@ -26,19 +26,19 @@ class OnlineMix(OperationMix, OneValue):
     """Weights of the operations, relative to each other."""
 
     preset: Literal["oltp", "tpcc", "virtual-disk", "mail", "objects"] | None = declare_preset()
-    append: float = weight("appends to log files")
-    read: float = weight("reads anywhere in random access files")
-    write: float = weight("writes anywhere in random access files, which are buffered until a flush")
-    flush: float = weight("flushes of a random access file, which make its writes durable")
+    append: float = declare_weight("appends to log files")
+    read: float = declare_weight("reads anywhere in random access files")
+    write: float = declare_weight("writes anywhere in random access files, which are buffered until a flush")
+    flush: float = declare_weight("flushes of a random access file, which make its writes durable")
     append_size: SizeDistribution = Field(
-        default=written("4KiB"),
+        default=mark_as_text("4KiB"),
         description="Size of an append, in size units, or a distribution; default 4KiB. Source: a page of a database.",
     )
     read_size: SizeDistribution = Field(
-        default=written("4KiB"), description="Size of a read, rounded up to whole blocks; as append_size."
+        default=mark_as_text("4KiB"), description="Size of a read, rounded up to whole blocks; as append_size."
     )
     write_size: SizeDistribution = Field(
-        default=written("4KiB"), description="Size of a write, rounded up to whole blocks; as append_size."
+        default=mark_as_text("4KiB"), description="Size of a write, rounded up to whole blocks; as append_size."
     )
 
     @model_validator(mode="before")
@@ -158,13 +158,13 @@ class OnlineLoad(PacedLoad):
         "own, on the client machines (count); default 8. Source: chosen.",
     )
     file_size: Size = Field(
-        default=written("4MiB"),
+        default=mark_as_text("4MiB"),
         gt=0,
         description="Size of each random access file, which is written once before the first operation, in size units; "
         "default 4MiB. Source: own assumption: in the model of a disk a larger file is not slower.",
     )
     block_size: Size = Field(
-        default=written("4KiB"),
+        default=mark_as_text("4KiB"),
         ge=512,
         description="Its blocks, at least a disk sector of 512B, in size units; default 4KiB. Source: a page of memory.",
     )
@@ -174,7 +174,7 @@ class OnlineLoad(PacedLoad):
         "files, whose replicas get them one from another (no unit); default log. Source: the platform's design.",
     )
     warm: Duration = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         description="Time from the start to the first operation, in which the files are made, in time units; default 5s. "
         "Source: own assumption, longer than it takes on a healthy cluster.",
     )

@@ -39,10 +39,10 @@ class Operations:
         self._config = config
         self._streams = streams
 
-    def next(self) -> Planned:
+    def draw_next(self) -> Planned:
         """The next operation."""
         op = self._choose_op()
-        size = _size_of(self._config, op)
+        size = _get_size_distribution(self._config, op)
         # At least one byte: a distribution that starts at 0 must not produce empty operations.
         size_bytes = None if size is None else max(1, size.sample(self._streams(f"{op} size")))
         chooses = op != "write"
@@ -72,14 +72,14 @@ class Operations:
         return next((op for op, end in ends if quantile < end), ends[-1][0])
 
 
-def part_of(planned: Planned, file_bytes: int) -> tuple[int, int | None]:
+def compute_read_range(planned: Planned, file_bytes: int) -> tuple[int, int | None]:
     """Return the offset and length of a planned read; the length is None if it covers the whole file."""
     if planned.size_bytes is None or planned.size_bytes >= file_bytes:
         return 0, None
     return int(planned.offset_uniform * (file_bytes - planned.size_bytes)), planned.size_bytes
 
 
-def _size_of(config: FileLoadConfig, op: Op) -> SizeDistribution | None:
+def _get_size_distribution(config: FileLoadConfig, op: Op) -> SizeDistribution | None:
     name = {"read": "read_size", "write": "file_size", "append": "record_size"}.get(op, "")
     size: SizeDistribution | None = getattr(config, name, None)
     return size

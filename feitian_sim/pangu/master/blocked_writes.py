@@ -72,7 +72,7 @@ class BlockedWrites:
 
     def _draw_for_next_chunk(self, path: str) -> float:
         """Return a random number from 0 to 1 that depends only on the file and on how many chunks the file has."""
-        chunk_count = len(self._context.state.namespace.chunks(path))
+        chunk_count = len(self._context.state.namespace.list_chunks(path))
         return self._stream.child(f"{path}:{chunk_count}").uniform()
 
     def _update_blocked_data(self) -> None:

@@ -67,7 +67,7 @@ from feitian_sim.pangu.messages.master import (
     VersionTaken,
 )
 from feitian_sim.pangu.messages.stripes import AddStripe
-from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, full_servers
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, count_full_servers
 from feitian_sim.pangu.reads.suspects import STALE_BEATS, SuspectList
 
 #: The ticket of an internal request of the master; its reply is discarded.
@@ -176,7 +176,7 @@ class ChunkRequests:
 
     def add(self, ticket: int, request: AddChunk, now_ns: int) -> list[Effect]:
         """Add a chunk at a position of the file. Unsealed chunks from there on are abandoned."""
-        beyond = self._context.state.namespace.chunks(request.path)[request.position :]
+        beyond = self._context.state.namespace.list_chunks(request.path)[request.position :]
         # Rejected before anything is logged.
         if beyond and self._context.state.chunks.sealed[beyond].any():
             raise NamespaceError(f"{request.path} has a sealed chunk at position {request.position}")
@@ -190,7 +190,7 @@ class ChunkRequests:
 
     def lease_last(self, ticket: int, request: LeaseLast, now_ns: int) -> list[Effect]:
         """Grant a lease on the last chunk of a file, or on a new one."""
-        chunks = self._context.state.namespace.chunks(request.path)
+        chunks = self._context.state.namespace.list_chunks(request.path)
         if request.renew >= 0:
             return self._renew(ticket, request, now_ns)
         if not chunks or bool(self._context.state.chunks.sealed[chunks[-1]]):
@@ -227,7 +227,7 @@ class ChunkRequests:
         chunk = request.renew
         lease = self._context.leases.get_current(chunk, now_ns)
         is_open = chunk == self.open_chunk(request.path) and chunk not in self._grants
-        if lease is None or not is_open or set(lease.servers) != set(self._context.locations.servers(chunk)):
+        if lease is None or not is_open or set(lease.servers) != set(self._context.locations.list_servers(chunk)):
             raise NamespaceError(f"the lease on chunk {chunk} cannot be renewed")
         return self._start(
             chunk=chunk,
@@ -252,11 +252,11 @@ class ChunkRequests:
             return []
         if grant is not None or (lease is not None and lease.whole):
             return [Reply(ticket, Failed(f"{request.path} is being written to", final=False))]
-        return self._raise(ticket, request, chunk, self._context.locations.servers(chunk), now_ns, seal=True)
+        return self._raise(ticket, request, chunk, self._context.locations.list_servers(chunk), now_ns, seal=True)
 
     def open_chunk(self, path: str) -> int | None:
         """Return the file's last chunk if it is not sealed, otherwise None."""
-        chunks = self._context.state.namespace.chunks(path)
+        chunks = self._context.state.namespace.list_chunks(path)
         return chunks[-1] if chunks and not self._context.state.chunks.sealed[chunks[-1]] else None
 
     # Chunks of log files
@@ -323,7 +323,7 @@ class ChunkRequests:
             self._context.orphans.add(server, (chunk,), now_ns)
         self._end_lease(chunk, now_ns)
         effects = self._log_sealed(chunk, length_bytes)
-        holders = self._context.locations.servers(chunk)
+        holders = self._context.locations.list_servers(chunk)
         effects.append(Emit(ChunkClosed(chunk, length_bytes, self._join_names(holders))))
         if is_direct and not holders and not self._context.settled:
             # The log's writer reached a new master before the servers did; the master checks the chunk once it is
@@ -344,7 +344,7 @@ class ChunkRequests:
         list it, although it may hold a replica.
         """
         context = self._context
-        lease, holders = context.leases.end(chunk), context.locations.servers(chunk)
+        lease, holders = context.leases.end(chunk), context.locations.list_servers(chunk)
         for server in () if lease is None else lease.servers:
             if server in context.registered and server not in holders:
                 context.orphans.add(server, (chunk,), now_ns)
@@ -429,7 +429,7 @@ class ChunkRequests:
             return self._context.log(
                 ChunkAbandoned(grant.path, chunk), *(Reply(ticket, failed) for ticket, _ in grant.tickets)
             )
-        offset_bytes = sum(state.namespace.lengths(grant.path, state.chunks.lengths))
+        offset_bytes = sum(state.namespace.list_lengths(grant.path, state.chunks.lengths))
         made = ChunkCreated(chunk, grant.version, grant.servers, offset_bytes)
         return [Reply(ticket, made) for ticket, _ in grant.tickets]
 
@@ -459,7 +459,7 @@ class ChunkRequests:
         """
         context = self._context
         table = context.state.chunks
-        if grant.not_stored < len(grant.servers) or chunk in table.direct or table.version(chunk) > 1:
+        if grant.not_stored < len(grant.servers) or chunk in table.direct or table.get_version(chunk) > 1:
             return False
         if context.settled and context.all_registered:
             return True
@@ -530,7 +530,7 @@ class ChunkRequests:
             return self._context.log(ChunkAbandoned(grant.path, chunk)) + self._handle_all_again(grant, now_ns)
         took = tuple(server for server in took if grant.taken[server] >= length_bytes)
         # Including servers that registered during the round: they were not queried, and their replicas may be too short.
-        for server in dict.fromkeys((*grant.servers, *self._context.locations.servers(chunk))):
+        for server in dict.fromkeys((*grant.servers, *self._context.locations.list_servers(chunk))):
             if server not in took:
                 self._context.locations.remove(chunk, server)
                 self._context.orphans.add(server, (chunk,), now_ns)
@@ -691,7 +691,7 @@ class ChunkRequests:
         effects: list[Effect] = [Reply(ticket, Failed(str(error), final=False))]
         if self._was_full:
             return effects
-        counts = full_servers(context.view.limit_fill(context.config.full_at.writes), context.config.chunk_size)
+        counts = count_full_servers(context.view.limit_fill(context.config.full_at.writes), context.config.chunk_size)
         if context.explain_stopped_writes():
             counts = max(1, counts[0]), counts[1]
         if counts[0]:
@@ -781,7 +781,7 @@ class ChunkRequests:
                 NewVersion(
                     chunk,
                     version,
-                    self._context.state.chunks.version(chunk),
+                    self._context.state.chunks.get_version(chunk),
                     until_ns if has_primary and server == servers[0] else 0,
                     self._context.incarnation,
                     direct=is_direct and reason == "new",

@@ -16,7 +16,14 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.columns import Column, constant, count_values, grow_column, narrowest, write_value
+from feitian_sim.pangu.columns import (
+    Column,
+    choose_narrowest_dtype,
+    count_values,
+    create_constant,
+    grow_column,
+    write_value,
+)
 from feitian_sim.pangu.dataset import append_parities
 from feitian_sim.pangu.master.stripe_table import StripeTable
 from feitian_sim.pangu.redundancy import Redundancy
@@ -123,12 +130,12 @@ class ChunkTable:
         if self.stripes is not None:
             self.stripes.load(len(lengths))
             lengths = append_parities(lengths, self.stripes.code)
-        self._coded = constant(self.stripes is not None, len(lengths), np.bool_)
+        self._coded = create_constant(self.stripes is not None, len(lengths), np.bool_)
         self.count = self.preloaded = len(lengths)
-        self._version = constant(1, self.count, np.int8)
+        self._version = create_constant(1, self.count, np.int8)
         self._length = lengths.view()
         self._length.flags.writeable = False
-        self._sealed = self._present = constant(True, self.count, np.bool_)
+        self._sealed = self._present = create_constant(True, self.count, np.bool_)
 
     def seal(self, chunk: int, length_bytes: int, block_bytes: int = 0) -> None:
         """Seal a chunk at ``length_bytes``. With ``block_bytes``, its blocks can still be overwritten."""
@@ -221,7 +228,7 @@ class ChunkTable:
         numbers = np.arange(*chunks.indices(self.count)) if isinstance(chunks, slice) else chunks
         return self.sealed[chunks] & ~np.isin(numbers, list(self._unplaced))
 
-    def version(self, chunk: int) -> int:
+    def get_version(self, chunk: int) -> int:
         """The version of a chunk of the table."""
         return int(self._version.item(chunk))
 
@@ -237,7 +244,9 @@ class ChunkTable:
             for name in ("_version", "_length", "_sealed", "_present"):
                 setattr(self, name, grow_column(getattr(self, name), rows))
             longer = len(self._version)
-            self._coded = constant(False, longer, np.bool_) if self.stripes is None else grow_column(self._coded, longer)
+            self._coded = (
+                create_constant(False, longer, np.bool_) if self.stripes is None else grow_column(self._coded, longer)
+            )
 
 
 class Locations:
@@ -248,7 +257,9 @@ class Locations:
 
     def __init__(self, width: int, servers: int = 1 << 31) -> None:
         self._width = width
-        self._servers: Column = np.full((_FIRST_ROWS, width), _NOWHERE, dtype=narrowest(_NOWHERE, servers - 1))
+        self._servers: Column = np.full(
+            (_FIRST_ROWS, width), _NOWHERE, dtype=choose_narrowest_dtype(_NOWHERE, servers - 1)
+        )
         self._live = np.zeros(_FIRST_ROWS, dtype=np.int8)
         #: Replicas on silent servers, which may come back.
         self._absent = np.zeros(_FIRST_ROWS, dtype=np.int8)
@@ -292,17 +303,17 @@ class Locations:
             del touched[oldest]
         return np.array([chunk not in touched for chunk in chunks.tolist()], dtype=np.bool_)
 
-    def copies(self, chunk: int) -> int:
+    def count_copies(self, chunk: int) -> int:
         """Return the number of known good replicas of a chunk."""
         return int(self._live.item(chunk)) if chunk < len(self._live) else 0
 
-    def servers(self, chunk: int) -> tuple[int, ...]:
+    def list_servers(self, chunk: int) -> tuple[int, ...]:
         """Return the servers with a good replica, in slot order; a new replica takes the first free slot."""
         if chunk >= len(self._live):
             return ()
         return _drop_gaps(self._servers[chunk].tolist())
 
-    def servers_of(self, chunks: Sequence[int]) -> list[tuple[int, ...]]:
+    def list_servers_by_chunk(self, chunks: Sequence[int]) -> list[tuple[int, ...]]:
         """As :meth:`servers`, for each of ``chunks``."""
         self.cover(max(chunks, default=-1) + 1)
         return list(map(_drop_gaps, self._servers[chunks].tolist()))
@@ -342,7 +353,7 @@ class Locations:
 
     def forget(self, chunk: int) -> tuple[int, ...]:
         """Forget all replicas of a chunk; returns the servers that had one."""
-        servers = self.servers(chunk)
+        servers = self.list_servers(chunk)
         if servers:
             self._servers[chunk] = _NOWHERE
             self._live[chunk] = 0
@@ -377,7 +388,7 @@ class Locations:
         """Whether ``server`` holds good replicas of these chunks, which are distinct, and of no others."""
         return self.count_on(server) == len(chunks) and bool(self.are_on(chunks, server).all())
 
-    def rows(self, chunks: Ints) -> npt.NDArray[np.signedinteger]:
+    def get_rows(self, chunks: Ints) -> npt.NDArray[np.signedinteger]:
         """Return the row of replica slots for each of ``chunks``; a slot holds a server, or -1 if it is free."""
         # A chunk of a random access file has no row until it is first placed.
         self.cover(int(chunks.max(initial=-1)) + 1)
@@ -398,7 +409,7 @@ class Locations:
     def group_by_server(self, wanted: npt.NDArray[np.bool_], server_count: int) -> list[Ints]:
         """Group the chunks in the mask ``wanted`` by server, in one pass; each group is in ascending order."""
         chunks = np.flatnonzero(wanted)
-        rows = self.rows(chunks)
+        rows = self.get_rows(chunks)
         servers, held = rows.ravel(), np.repeat(chunks, rows.shape[1])
         known = servers != _NOWHERE
         order = np.argsort(servers[known], kind="stable")
@@ -408,7 +419,7 @@ class Locations:
     def are_on(self, chunks: Ints, server: int) -> npt.NDArray[np.bool_]:
         """For each of ``chunks`` whether ``server`` is known to hold it."""
         found = np.zeros(len(chunks), dtype=np.bool_)
-        for place in self.rows(chunks).T:
+        for place in self.get_rows(chunks).T:
             found |= place == server
         return found
 
@@ -417,7 +428,7 @@ class Locations:
 
         Each array in ``domains`` maps a server to its domain.
         """
-        rows = self.rows(chunks)
+        rows = self.get_rows(chunks)
         shared = np.zeros(len(chunks), dtype=np.bool_)
         for domain in domains:
             # Places without a replica differ from each other and from every domain.
@@ -428,7 +439,7 @@ class Locations:
 
     def remove_many(self, chunks: Ints, server: int) -> None:
         """Forget the replicas of distinct ``chunks`` on ``server``, where known."""
-        rows = self.rows(chunks)
+        rows = self.get_rows(chunks)
         hits = rows == server
         rows[hits] = _NOWHERE
         self._servers[chunks] = rows
@@ -437,7 +448,7 @@ class Locations:
 
     def add_many(self, chunks: Ints, server: int) -> None:
         """Record a replica on ``server`` for each distinct chunk, unless it is known or no replica slot is free."""
-        rows = self.rows(chunks)
+        rows = self.get_rows(chunks)
         free = rows == _NOWHERE
         missing = ~(rows == server).any(axis=1)
         wanted = free.any(axis=1) & missing

@@ -89,14 +89,14 @@ class Coder:
     def list_incoming(self, server: int) -> list[int]:
         """Return the chunks that running encoding attempts will store on ``server``."""
         commands = [attempt.order for attempt in self._running.values() if server in attempt.order.targets]
-        return [chunk for order in commands for chunk in order.chunks_for(server)]
+        return [chunk for order in commands for chunk in order.list_chunks_for(server)]
 
     def doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
         """Invalidate the encoding attempts that rely on ``chunks`` (None: any) that ``server`` may have lost."""
         for attempt in self._running.values():
             order = attempt.order
             if server in order.targets:
-                attempt.in_doubt |= chunks is None or any(chunk in chunks for chunk in order.chunks_for(server))
+                attempt.in_doubt |= chunks is None or any(chunk in chunks for chunk in order.list_chunks_for(server))
 
     def advance(self, now_ns: int) -> list[Effect]:
         """Start encoding the stripes that are due, unless repairs are running.
@@ -139,7 +139,7 @@ class Coder:
             chunk = due.popleft()
             if not self._is_replicated(chunk):
                 del self._since_ns[chunk]
-            elif context.locations.copies(chunk) < minimum or self._is_copied(chunk):
+            elif context.locations.count_copies(chunk) < minimum or self._is_copied(chunk):
                 self._try_later([chunk], now_ns)
             else:
                 taken.append(chunk)
@@ -164,7 +164,7 @@ class Coder:
         except PlacementImpossible as error:
             self._try_later(data, now_ns)
             return [Emit(CodingFailed(data[0], "", str(error)))]
-        holders = context.locations.servers_of(data)
+        holders = context.locations.list_servers_by_chunk(data)
         targets = _assign_servers(servers, holders)
         sources = [
             target
@@ -206,9 +206,9 @@ class Coder:
             self._suspects.suspect(at_fault or (attempt.encoder,), now_ns)
         effects: list[Effect] = [Emit(CodingFailed(data[0], context.view.names[attempt.encoder], reason))]
         for chunk, target in zip(stripe.chunks, order.targets, strict=True):
-            if target in context.locations.servers(chunk):
+            if target in context.locations.list_servers(chunk):
                 continue
-            if chunk in data and (context.locations.copies(chunk) < context.replicas or self._is_copied(chunk)):
+            if chunk in data and (context.locations.count_copies(chunk) < context.replicas or self._is_copied(chunk)):
                 # The chunk may need this copy.
                 context.orphans.add(target, (chunk,), now_ns)
             else:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 
-from feitian_sim.pangu.master.log_records import Record, size_bytes
+from feitian_sim.pangu.master.log_records import Record, compute_size_bytes
 from feitian_sim.replog import ReplicatedLog
 
 
@@ -32,9 +32,9 @@ class CommitLog:
         if self._ended:
             return
         self._logged += 1
-        self._log.propose(records, sum(map(size_bytes, records)), self._on_chosen, self._on_proposal_lost)
+        self._log.propose(records, sum(map(compute_size_bytes, records)), self._on_chosen, self._on_proposal_lost)
 
-    def when_durable(self, say: Callable[[], object]) -> None:
+    def call_when_durable(self, say: Callable[[], object]) -> None:
         """Call ``say()`` once all records logged so far are committed and this master is known to be leader."""
         if self._chosen < self._logged:
             self._held.append((self._logged, say))

@@ -163,7 +163,7 @@ class MasterContext:
         The order follows from the replicated state, and not from the servers' reports, so every master names the same
         primary: by the placement group, or else by the order of the placement.
         """
-        servers = self.locations.servers(chunk)
+        servers = self.locations.list_servers(chunk)
         if not self.config.client.via_primary or len(servers) < 2:
             return servers
         if (ordered := self.repair.groups.order_replicas(chunk, servers)) is not None:
@@ -178,7 +178,7 @@ class MasterContext:
         """As :meth:`list_replicas`, for each of ``chunks``."""
         if self.config.client.via_primary:
             return list(map(self.list_replicas, chunks))
-        return self.locations.servers_of(chunks)
+        return self.locations.list_servers_by_chunk(chunks)
 
     def _list_first_servers(self, chunk: int) -> Sequence[int]:
         table = self.state.chunks
@@ -191,12 +191,16 @@ class MasterContext:
     def list_holders(self, chunk: int) -> tuple[int, ...]:
         """Return the servers that hold the chunk or, if it is erasure-coded, any fragment of its stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
-            return self.stripes.servers(chunk)
-        return self.locations.servers(chunk)
+            return self.stripes.list_servers(chunk)
+        return self.locations.list_servers(chunk)
 
     def list_members(self, chunk: int) -> list[int]:
         """Return the chunks of the chunk's stripe; for a replicated chunk, only itself."""
-        return self.stripes.members(chunk) if self.stripes is not None and self.state.chunks.is_coded(chunk) else [chunk]
+        return (
+            self.stripes.list_members(chunk)
+            if self.stripes is not None and self.state.chunks.is_coded(chunk)
+            else [chunk]
+        )
 
     def is_copied(self, chunk: int) -> bool:
         """Whether the chunk is being repaired or moved; under a spread rule, whether any piece of its stripe is."""
@@ -285,7 +289,7 @@ class MasterContext:
         """
         table = self.state.chunks
         can_change = table.knows(chunk) and (chunk in table.blocks or not table.sealed[chunk])
-        return table.version(chunk) if can_change else FINAL_VERSION
+        return table.get_version(chunk) if can_change else FINAL_VERSION
 
     def discard_clone(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
         """Clean up after a clone that produced no usable replica; ``reply`` is None if there was no answer.
@@ -293,7 +297,7 @@ class MasterContext:
         If the copy was made anyway, it is dropped. If there was no answer, the copy may exist and is recorded as an
         orphan. Nothing is done if the server has meanwhile reported a valid replica.
         """
-        if self.state.chunks.knows(chunk) and server in self.locations.servers(chunk):
+        if self.state.chunks.knows(chunk) and server in self.locations.list_servers(chunk):
             return []
         if isinstance(reply, Cloned):
             return [self.drop(server, (chunk,))]

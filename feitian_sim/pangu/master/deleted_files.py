@@ -26,12 +26,12 @@ def choose_hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
 
 def find_latest(tree: Namespace, path: str) -> str | None:
     """Return the hidden path of the most recently deleted file at ``path``, or None if none is retained."""
-    names = [name for name in tree.names_in_order(DELETED_DIRECTORY) if unquote(name[_TIME_DIGITS:]) == path]
+    names = [name for name in tree.list_names_in_order(DELETED_DIRECTORY) if unquote(name[_TIME_DIGITS:]) == path]
     return DELETED_DIRECTORY + max(names) if names else None
 
 
 def find_oldest(tree: Namespace) -> tuple[str, int] | None:
     """Return the hidden path and deletion time of the oldest deleted file, or None if there is none."""
     # Files come into the directory in the order of their deletion.
-    name = next(iter(tree.names_in_order(DELETED_DIRECTORY)), None)
+    name = next(iter(tree.list_names_in_order(DELETED_DIRECTORY)), None)
     return None if name is None else (DELETED_DIRECTORY + name, int(name[:_TIME_DIGITS]))

@@ -26,8 +26,8 @@ from feitian_sim.pangu.placement.policy import (
     PlacementImpossible,
     Servers,
     explain_full,
+    list_possible_targets,
     place_checked,
-    possible_targets,
 )
 from feitian_sim.pangu.rebalance import Move, keeps_rule
 from feitian_sim.pangu.recovery.blocked_backfills import Block
@@ -138,7 +138,7 @@ class Drains:
         if chunks is None or not locations.holds_just(drain.server, chunks):
             chunks = locations.list_chunks_on(drain.server)
         free_bytes = np.minimum(view.measure_copy_room(), self._context.config.chunk_size)
-        return Conditions(chunks, locations.rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
+        return Conditions(chunks, locations.get_rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
 
     def on_move_failed(self, server: int, chunk: int, now_ns: int) -> None:
         """Delay the drain's next pass after a failed move off ``server``, so the move is not retried at once."""
@@ -147,7 +147,7 @@ class Drains:
             drain.progress = False
             drain.next_ns = now_ns + self._retry_ns
             # A target refuses the copy if its free space is scattered over its disks.
-            is_held = self._context.state.chunks.knows(chunk) and server in self._context.locations.servers(chunk)
+            is_held = self._context.state.chunks.knows(chunk) and server in self._context.locations.list_servers(chunk)
             if is_held and (reason := self._explain_full(server, chunk)):
                 drain.blocked[reason] = drain.blocked.get(reason, 0) + 1
 
@@ -156,30 +156,30 @@ class Drains:
         view = self._context.view
         return not self._context.locations.count_on(drain.server) and not view.clones_in[drain.server]
 
-    def next_move(self, drain: Drain, now_ns: int) -> tuple[Move, int] | None:
+    def choose_next_move(self, drain: Drain, now_ns: int) -> tuple[Move, int] | None:
         """Return the next move off the server and the server to copy from, or None if no move can start now."""
         waiting = passed = 0
         while drain.round and waiting < _MAX_WAIT and passed < _MAX_PASS and not self._moves.is_full("drain"):
             chunk = drain.round.popleft()
-            if drain.server not in self._context.locations.servers(chunk):
+            if drain.server not in self._context.locations.list_servers(chunk):
                 continue
             if chunk in self._moves:
                 drain.later.append(chunk)
                 continue
-            found = self._choose(drain, chunk, now_ns)
-            if not isinstance(found, str):
+            choice = self._choose(drain, chunk, now_ns)
+            if not isinstance(choice, str):
                 # If the move fails, the chunk is still to leave.
                 drain.later.append(chunk)
                 drain.progress = True
-                return found
-            if found == _BUSY:
+                return choice
+            if choice == _BUSY:
                 drain.round.append(chunk)
                 waiting += 1
             else:
-                if found == _LATER:
+                if choice == _LATER:
                     drain.later.append(chunk)
                 else:
-                    drain.blocked[found] = drain.blocked.get(found, 0) + 1
+                    drain.blocked[choice] = drain.blocked.get(choice, 0) + 1
                 passed += 1
         if drain.round:
             # If slots were missing, the end of a move or a repair wakes the drain earlier.
@@ -190,7 +190,7 @@ class Drains:
     def _choose(self, drain: Drain, chunk: int, now_ns: int) -> tuple[Move, int] | str:
         """Plan the move of ``chunk``; return the move and the server to copy from, or the reason it cannot move."""
         context = self._context
-        holders = context.locations.servers(chunk)
+        holders = context.locations.list_servers(chunk)
         if len(holders) < context.count_wanted(chunk) or context.is_copied(chunk):
             return _LATER  # missing replicas are repaired first, and the pieces of a stripe move one at a time
         if self._is_being_written(chunk, now_ns):
@@ -243,7 +243,7 @@ class Drains:
 
     def _explain_full(self, leaving: int, chunk: int) -> str:
         context = self._context
-        targets = possible_targets(context.get_policy(chunk), context.view, context.list_holders(chunk), leaving)
+        targets = list_possible_targets(context.get_policy(chunk), context.view, context.list_holders(chunk), leaving)
         return explain_full(context.view, targets, int(context.state.chunks.lengths[chunk]))
 
     def _explain_no_target(self, chunk: int) -> str:

@@ -67,7 +67,7 @@ class FileRequests:
         split(path)
         if self.is_done(token):
             return []
-        if token and tree.token(path) == token:
+        if token and tree.get_token(path) == token:
             return []
         self._check_free(path)
         return self._context.log(FileCreated(path, token, kind))
@@ -89,10 +89,10 @@ class FileRequests:
             return [Reply(ticket, Done())]
         tree = self._context.state.namespace
         if request.path.endswith("/"):
-            if request.path == "/" or tree.names(request.path):
+            if request.path == "/" or tree.list_names(request.path):
                 raise NamespaceError(f"{request.path} is not empty", "not-empty")
         else:
-            tree.chunks(request.path)
+            tree.list_chunks(request.path)
             if self._context.config.reclaim_after and not request.path.startswith(DELETED_DIRECTORY):
                 return self._move(ticket, request, choose_hidden_path(tree, request.path, now_ns), now_ns)
         return self._context.log(Deleted(request.path, request.token), Reply(ticket, Done()))
@@ -126,7 +126,7 @@ class FileRequests:
         """Rename a file to an unused path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
-        self._context.state.namespace.chunks(request.path)
+        self._context.state.namespace.list_chunks(request.path)
         self._check_free(request.new_path)
         return self._move(ticket, request, request.new_path, now_ns)
 
@@ -140,8 +140,8 @@ class FileRequests:
         """Create a snapshot of a file at a new path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
-        self._context.state.namespace.chunks(request.path)
-        if self._context.state.namespace.kind(request.path) == "random access":
+        self._context.state.namespace.list_chunks(request.path)
+        if self._context.state.namespace.get_kind(request.path) == "random access":
             raise NamespaceError(
                 f"{request.path} is a random access file: what is written next would change a snapshot", "kind"
             )
@@ -160,7 +160,7 @@ class FileRequests:
         if closing is not None:
             return closing
         state = self._context.state
-        size_bytes = sum(state.namespace.lengths(request.path, state.chunks.lengths))
+        size_bytes = sum(state.namespace.list_lengths(request.path, state.chunks.lengths))
         if not 0 <= request.left_bytes <= size_bytes:
             raise NamespaceError(
                 f"{request.path} has {size_bytes} bytes and cannot be cut to {request.left_bytes}", "beyond-end"
@@ -173,9 +173,9 @@ class FileRequests:
         """Make a client the exclusive writer of a file; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
-        self._context.state.namespace.chunks(request.path)
+        self._context.state.namespace.list_chunks(request.path)
         self._check_ordinary(request.path)
-        writer = self._context.state.namespace.writer(request.path)
+        writer = self._context.state.namespace.get_writer(request.path)
         if writer != request.client:
             self._check_lease(request.path, writer, request.client, now_ns)
             closing = self._chunks.close(ticket, request, now_ns)
@@ -189,19 +189,23 @@ class FileRequests:
         Raises :class:`NamespaceError` if another client holds the lease, unless ``takes_over`` is set.
         """
         if not takes_over:
-            self._check_lease(path, self._context.state.namespace.writer(path), holder, now_ns)
-        self._leases.record_contact(client_of(holder), now_ns)
+            self._check_lease(path, self._context.state.namespace.get_writer(path), holder, now_ns)
+        self._leases.record_contact(parse_client_name(holder), now_ns)
         return self._context.log(WriterSet(path, holder, token))
 
     def _check_lease(self, path: str, writer: str, holder: str, now_ns: int) -> None:
-        if writer and client_of(writer) != client_of(holder) and not self._leases.has_expired(client_of(writer), now_ns):
-            raise NamespaceError(f"{path} is written by {client_of(writer)}", "busy")
+        if (
+            writer
+            and parse_client_name(writer) != parse_client_name(holder)
+            and not self._leases.has_expired(parse_client_name(writer), now_ns)
+        ):
+            raise NamespaceError(f"{path} is written by {parse_client_name(writer)}", "busy")
 
     def close(self, ticket: int, request: CloseFile, now_ns: int) -> list[Effect]:
         """Release a client's file lease; a no-op if the client does not hold it or the request is a retry."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
-        if self._context.state.namespace.writer(request.path) != request.client:
+        if self._context.state.namespace.get_writer(request.path) != request.client:
             return self._context.log(RequestSkipped(request.token), Reply(ticket, Done()))
         closing = self._chunks.close(ticket, request, now_ns)
         if closing is not None:
@@ -211,7 +215,7 @@ class FileRequests:
     def check_writer(self, path: str, client: str, now_ns: int) -> None:
         """Raise :class:`NamespaceError` if the file has another exclusive writer or is not an ordinary file."""
         self._check_ordinary(path)
-        writer = self._context.state.namespace.writer(path)
+        writer = self._context.state.namespace.get_writer(path)
         if not writer:
             return
         if writer != client:
@@ -220,18 +224,18 @@ class FileRequests:
 
     def check_holder(self, path: str, holder: str, now_ns: int) -> None:
         """Renew a client's file lease. Raises :class:`NamespaceError` if the client does not hold it."""
-        self._context.state.namespace.chunks(path)
-        writer = self._context.state.namespace.writer(path)
+        self._context.state.namespace.list_chunks(path)
+        writer = self._context.state.namespace.get_writer(path)
         if writer != holder:
             raise NamespaceError(f"{holder} has {path} no longer: it is open for {writer or 'no client'}", "fenced")
-        self._leases.record_contact(client_of(holder), now_ns)
+        self._leases.record_contact(parse_client_name(holder), now_ns)
 
     def _check_ordinary(self, path: str) -> None:
         tree = self._context.state.namespace
         if tree.is_sealed(path):
             raise NamespaceError(f"{path} is sealed", "sealed")
-        if tree.kind(path):
-            raise NamespaceError(f"{path} is a {tree.kind(path)} file: only its own writer adds to it", "kind")
+        if tree.get_kind(path):
+            raise NamespaceError(f"{path} is a {tree.get_kind(path)} file: only its own writer adds to it", "kind")
 
     # The tree
 
@@ -251,29 +255,29 @@ class FileRequests:
 
     def list_directory(self, ticket: int, request: ListDirectory) -> list[Effect]:
         """Names in a directory; deleted files are not shown."""
-        names = self._context.state.namespace.names(request.path)
+        names = self._context.state.namespace.list_names(request.path)
         if request.path == "/":
             names = tuple([name for name in names if f"/{name}" != DELETED_DIRECTORY])
         return [Reply(ticket, DirectoryListed(names))]
 
     def locate(self, ticket: int, request: Locate, now_ns: int) -> list[Effect]:
         """Reply with the locations of a file's chunks, including temporary copies of hot chunks."""
-        chunks = self._context.state.namespace.chunks(request.path)
+        chunks = self._context.state.namespace.list_chunks(request.path)
         table = self._context.state.chunks
-        lengths = self._context.state.namespace.lengths(request.path, table.lengths)
+        lengths = self._context.state.namespace.list_lengths(request.path, table.lengths)
         wanted = slice(request.first, request.first + request.count)
         requested = chunks[wanted]
         versions, sealed = table.versions[requested].tolist(), table.sealed[requested].tolist()
         columns = requested, versions, lengths[wanted], self._context.list_replicas_of(requested), sealed
         places = tuple(
             [
-                ChunkPlace(chunk, version, length_bytes, servers + self._hot.servers(chunk, now_ns), bool(is_sealed))
+                ChunkPlace(chunk, version, length_bytes, servers + self._hot.list_servers(chunk, now_ns), bool(is_sealed))
                 for chunk, version, length_bytes, servers, is_sealed in zip(*columns, strict=True)
             ]
         )
         if self._context.stripes is not None:
             places = self._attach_stripes(places, self._context.stripes)
-        has_blocks = self._context.state.namespace.kind(request.path) == "random access"
+        has_blocks = self._context.state.namespace.get_kind(request.path) == "random access"
         return [Reply(ticket, Located(sum(lengths), len(chunks), places, has_blocks))]
 
     def _attach_stripes(self, places: tuple[ChunkPlace, ...], stripes: StripeLocations) -> tuple[ChunkPlace, ...]:
@@ -291,6 +295,6 @@ class FileRequests:
         )
 
 
-def client_of(holder: str) -> str:
+def parse_client_name(holder: str) -> str:
     """Return the client name in ``holder``, without the optional ``~<handle number>`` suffix."""
     return holder.partition("~")[0]

@@ -66,7 +66,7 @@ class HotChunks:
         effects: list[Effect] = [Reply(ticket, Done())]
         wanted = request.count - context.replicas
         table = context.state.chunks
-        for chunk in context.state.namespace.chunks(request.path):
+        for chunk in context.state.namespace.list_chunks(request.path):
             if not table.sealed[chunk]:
                 continue
             here = self._refresh_copies(chunk, now_ns)
@@ -74,7 +74,7 @@ class HotChunks:
                 del here.until_ns[server]
                 self._on_copy_gone(server)
             missing = wanted - len(here.until_ns) - len(here.coming)
-            for server in (*here.until_ns, *(context.locations.servers(chunk) if missing > 0 else ())):
+            for server in (*here.until_ns, *(context.locations.list_servers(chunk) if missing > 0 else ())):
                 renewal = CopyHot(
                     chunk, here.version, int(table.lengths[chunk]), server, context.incarnation, is_renewal=True
                 )
@@ -86,7 +86,7 @@ class HotChunks:
     def _add_copy(self, chunk: int, here: _Copies, now_ns: int, report: HeatReport | None = None) -> list[Effect]:
         config = self._context.config.hot
         assert config is not None, "only a cell with pangu.hot gets reports and requests"
-        holders = self._context.locations.servers(chunk)
+        holders = self._context.locations.list_servers(chunk)
         living = [server for server in holders if self._context.view.alive[server]]
         length_bytes = int(self._context.state.chunks.lengths[chunk])
         target = self._choose_target(chunk, (*holders, *here.until_ns, *here.coming), length_bytes)
@@ -123,13 +123,13 @@ class HotChunks:
         names = self._context.view.names
         return [Emit(HotCopyMade(order.chunk, names[order.source], names[server], order.length_bytes, since_ns))]
 
-    def servers(self, chunk: int, now_ns: int) -> tuple[int, ...]:
+    def list_servers(self, chunk: int, now_ns: int) -> tuple[int, ...]:
         """Servers with a temporary copy of the chunk's present version."""
         if chunk not in self._copies:
             return ()
-        here = self._refresh_copies(chunk, now_ns)
-        alive, holders = self._context.view.alive, self._context.locations.servers(chunk)
-        return tuple(server for server in here.until_ns if alive[server] and server not in holders)
+        copies = self._refresh_copies(chunk, now_ns)
+        alive, holders = self._context.view.alive, self._context.locations.list_servers(chunk)
+        return tuple(server for server in copies.until_ns if alive[server] and server not in holders)
 
     def list_open_since(self) -> Iterator[int]:
         """Start time of each copy in progress."""
@@ -166,7 +166,7 @@ class HotChunks:
         free = np.flatnonzero(view.find_copy_targets(taken, length_bytes)).tolist()
         if (rule := self._context.get_policy(chunk).rule) is not None:
             group = self._context.list_holders(chunk)
-            group += tuple(server for server in taken if server not in self._context.locations.servers(chunk))
+            group += tuple(server for server in taken if server not in self._context.locations.list_servers(chunk))
             free = find_best_targets(rule, view, group, length_bytes, taken).nonzero()[0].tolist()
         return min(
             free,

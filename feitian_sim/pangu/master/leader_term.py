@@ -46,7 +46,7 @@ class LeaderTerm:
         self._address_of = address_of
         self._after_decision = after_decision
         # It ends before its process does when another master is elected.
-        self._owner = endpoint.owner.part(f"pangu.term@{endpoint.machine.name}#{core.context.incarnation}")
+        self._owner = endpoint.owner.create_part(f"pangu.term@{endpoint.machine.name}#{core.context.incarnation}")
         self._owner.on_resume(core.context.detector.discount_pause)
         self._calls: dict[int, IncomingCall] = {}
         self._tickets = 0
@@ -86,9 +86,9 @@ class LeaderTerm:
         if records:
             self._log.append(records)
             if self._traces_issues:
-                self._log.when_durable(partial(self._emit_issued, *records))
+                self._log.call_when_durable(partial(self._emit_issued, *records))
             if self._sim.facts.wants(RequestDecided):
-                self._log.when_durable(partial(self._emit_decided, records))
+                self._log.call_when_durable(partial(self._emit_decided, records))
         for effect in effects:
             match effect:
                 case Log():
@@ -100,14 +100,14 @@ class LeaderTerm:
                 case Reply():
                     if self._is_traced and isinstance(effect.message, HoldingsRead):
                         self._emit_drops(self._calls[effect.ticket].message.server, effect.message.drop.tolist(), cause)
-                    self._log.when_durable(partial(self._reply, effect))
+                    self._log.call_when_durable(partial(self._reply, effect))
                 case Send():
                     order = effect.message
                     if isinstance(order, RebuildPiece) or (isinstance(order, CloneChunk) and not order.moving):
                         self._emit_clone(order, effect.server)
                     elif self._is_traced and isinstance(order, DropReplicas):
                         self._emit_drops(effect.server, order.chunks, cause)
-                    self._log.when_durable(partial(self._hold, effect))
+                    self._log.call_when_durable(partial(self._hold, effect))
 
     def _emit_decided(self, records: Iterable[Record]) -> None:
         for record in records:
@@ -158,7 +158,7 @@ class LeaderTerm:
                 return
             self._wake.cancel()
         self._wakes_ns = time_ns
-        self._wake = self._owner.timer(max(0, time_ns - self._sim.now), self._on_wake_timer)
+        self._wake = self._owner.start_timer(max(0, time_ns - self._sim.now), self._on_wake_timer)
 
     def _on_wake_timer(self) -> None:
         self.run(self.core.wake(self._sim.now))

@@ -122,7 +122,7 @@ def choose_least_busy(propose: Callable[[], int | None], view: ClusterView, slot
     return best
 
 
-def excess(rule: SpreadRule, view: ClusterView, servers: Sequence[int]) -> int:
+def compute_excess(rule: SpreadRule, view: ClusterView, servers: Sequence[int]) -> int:
     """Return :meth:`.SpreadRule.excess` of one chunk or stripe: 0 if the rule holds."""
     return int(rule.excess(view, np.array([servers], dtype=np.int64))[0])
 

@@ -251,7 +251,7 @@ Record = (
 )
 
 
-def size_bytes(record: Record) -> int:
+def compute_size_bytes(record: Record) -> int:
     """Return a record's size in the log: a fixed part plus its paths and writer name, or its stripe's chunks."""
     if isinstance(record, StripeAdded):
         return _FIXED_BYTES + _BYTES_PER_PIECE * len(record.chunks)

@@ -50,7 +50,7 @@ class MasterLog:
             if self._on_record is not None:
                 self._on_record(len(self._records), record)
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         """Return a snapshot, represented by the records so far, and the size in bytes of the resulting state."""
         return (tuple(self._records), self._chunks, self._files), self.size_bytes
 
@@ -80,7 +80,7 @@ class MasterLog:
         """The number of records committed so far."""
         return len(self._records)
 
-    def state(self) -> MasterState:
+    def materialize_state(self) -> MasterState:
         """Return the state that results from applying all records; callers must not modify it."""
         if self._state is None:
             self._state = self._origin()
@@ -90,5 +90,5 @@ class MasterLog:
 
     def take_state(self) -> MasterState:
         """Return the state and transfer its ownership to a newly elected master, which will modify it."""
-        state, self._state = self.state(), None
+        state, self._state = self.materialize_state(), None
         return state

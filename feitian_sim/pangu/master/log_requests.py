@@ -78,10 +78,10 @@ class LogRequests:
     def _check(self, path: str, client: str = "") -> None:
         """Raise :class:`NamespaceError` unless ``path`` is an unsealed log, owned by ``client`` if given."""
         tree = self._context.state.namespace
-        tree.chunks(path)
-        if tree.kind(path) != "log":
+        tree.list_chunks(path)
+        if tree.get_kind(path) != "log":
             raise NamespaceError(f"{path} is no log file", "kind")
         if tree.is_sealed(path):
             raise NamespaceError(f"{path} is sealed", "sealed")
-        if client and tree.writer(path) != client:
-            raise NamespaceError(f"{path} was taken over by {tree.writer(path)}", "fenced")
+        if client and tree.get_writer(path) != client:
+            raise NamespaceError(f"{path} was taken over by {tree.get_writer(path)}", "fenced")

@@ -299,7 +299,7 @@ class Master:
             case Heartbeat():
                 return self._on_heartbeat(ticket, message, now_ns)
             case Holdings():
-                if self.context.state.roster.mode(message.server) == "drained":
+                if self.context.state.roster.get_mode(message.server) == "drained":
                     self._migration.on_slots_changed()
                 return self._replicas.on_chunk_report(ticket, message, now_ns)
             case ReplicasGone():
@@ -337,7 +337,7 @@ class Master:
                 effects += self._prepare_effect(effect, now_ns)
             if self._coder is not None:
                 effects += self._coder.advance(now_ns)
-        wake_ns = self.context.detector.next_check_ns(now_ns)
+        wake_ns = self.context.detector.find_next_check_ns(now_ns)
         times = [retry.due_ns for retry in self._retries]
         # A master that is not settled repairs nothing, so it must not be woken for it.
         repair_ns = self.context.repair.next_due_ns if self.context.settled else None
@@ -464,7 +464,7 @@ class Master:
     def _accept_clone(self, clone: Clone, reply: Cloned, now_ns: int) -> list[Effect]:
         """Count the new replica unless it is surplus, and queue the chunk again if it still misses another."""
         context = self.context
-        if context.locations.copies(clone.chunk) >= context.count_wanted(clone.chunk):
+        if context.locations.count_copies(clone.chunk) >= context.count_wanted(clone.chunk):
             # A server came back with its own replica meanwhile.
             return context.discard_clone(clone.target, clone.chunk, reply, now_ns)
         effects = self._replicas.on_replica_restored(clone.chunk, clone.target, now_ns)
@@ -508,7 +508,7 @@ class Master:
 
     def _is_short(self, chunk: int) -> bool:
         context = self.context
-        return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.count_wanted(chunk)
+        return context.state.chunks.knows(chunk) and context.locations.count_copies(chunk) < context.count_wanted(chunk)
 
     # Heartbeats and dead servers
 
@@ -598,7 +598,7 @@ class Master:
 
     def _judge_orphan(self, server: int, chunk: int) -> str:
         context = self.context
-        if server not in context.registered or server in context.locations.servers(chunk):
+        if server not in context.registered or server in context.locations.list_servers(chunk):
             return "forget"
         running = context.repair.slots.running.get(chunk)
         if (running is not None and running.target == server) or chunk in self._migration.moves:
@@ -613,7 +613,7 @@ class Master:
         self._stripe_writes.doubt(server, chunks)
 
     def _list_incoming(self, server: int) -> list[int]:
-        moved = [running.move.chunk for running in self._migration.moves.all() if running.move.target == server]
+        moved = [running.move.chunk for running in self._migration.moves.list_running() if running.move.target == server]
         if self._coder is None:
             # The copy of a repair may count as soon as it is reported: it takes no other's place.
             return moved
@@ -657,7 +657,7 @@ class Master:
 
     def list_open_moves(self) -> Iterator[Unfinished]:
         """Yield the unfinished moves, hot-chunk copies and stripe encodings, each with its start time."""
-        for moving in self._migration.moves.all():
+        for moving in self._migration.moves.list_running():
             yield Unfinished(ReplicaMoved.kind, moving.reason, "", moving.started_ns, 1)
         for since_ns in self._hot.list_open_since():
             yield Unfinished(HotCopyMade.kind, "", "", since_ns, 1)

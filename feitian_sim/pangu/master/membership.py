@@ -36,17 +36,17 @@ class Roster:
         else:
             self._modes[server] = (mode, at_ns)
 
-    def mode(self, server: int) -> Mode:
+    def get_mode(self, server: int) -> Mode:
         """Return a server's membership mode, such as in-service or draining."""
         return self._modes.get(server, ("in-service", 0))[0]
 
-    def since_ns(self, server: int) -> int:
+    def get_mode_since_ns(self, server: int) -> int:
         """Time at which the server's mode was set; 0 for one in service."""
         return self._modes.get(server, ("in-service", 0))[1]
 
     def is_out(self, server: int) -> bool:
         """Whether the server is absent on purpose: not added yet, or retired."""
-        return self.mode(server) in _OUT
+        return self.get_mode(server) in _OUT
 
     @property
     def out_count(self) -> int:
@@ -63,4 +63,4 @@ class Roster:
 
     def find_accepting(self, count: int) -> npt.NDArray[np.bool_]:
         """For each of ``count`` servers whether new replicas may go there."""
-        return np.array([self.mode(server) not in _CLOSED for server in range(count)], dtype=np.bool_)
+        return np.array([self.get_mode(server) not in _CLOSED for server in range(count)], dtype=np.bool_)

@@ -45,7 +45,7 @@ class MembershipRequests:
         rejected = []
         for server in request.servers:
             token = f"{request.token}/{server}"
-            mode = state.roster.mode(server)
+            mode = state.roster.get_mode(server)
             if state.retries.knows(token):
                 if rejection := state.retries.get(token):
                     rejected.append((server, rejection.reason))
@@ -67,7 +67,7 @@ class MembershipRequests:
 
     def await_retirement(self, ticket: int, request: AwaitRetirement) -> list[Effect]:
         """Reply when no chunk needs the server any more: now, or once its last replica has left."""
-        mode = self._context.state.roster.mode(request.server)
+        mode = self._context.state.roster.get_mode(request.server)
         if mode in ("draining", "decommissioning"):
             self._context.awaited.setdefault(request.server, []).append(ticket)
             return []

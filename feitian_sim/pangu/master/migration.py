@@ -180,7 +180,7 @@ class Migration:
         """Publish the number of misplaced chunks if it has changed, and start the moves that reduce it."""
         effects: list[Effect] = []
         if misplaced.update(now_ns) or self._changed:
-            while (found := misplaced.next_move(now_ns)) is not None:
+            while (found := misplaced.choose_next_move(now_ns)) is not None:
                 effects.append(self._start(found[0], "misplaced", found[1], now_ns))
         if len(misplaced) != self._published:
             self._published = len(misplaced)
@@ -191,8 +191,8 @@ class Migration:
         """Return the rebalancer's input: the cluster as it will be once the running moves have finished."""
         context = self._context
         ahead = context.view.copy()
-        in_flight = [running.move for running in self.moves.all()]
-        for move, running in zip(in_flight, self.moves.all(), strict=True):
+        in_flight = [running.move for running in self.moves.list_running()]
+        for move, running in zip(in_flight, self.moves.list_running(), strict=True):
             ahead.used_bytes[move.source] -= move.size_bytes
             is_booked = context.is_booked(move.target, running.started_ns)
             if not is_booked and not context.knows_reservation(move.target, running.started_ns, running.dispatch_ns):
@@ -217,16 +217,16 @@ class Migration:
         """Return a function that lists the movable chunks of a server; its first call indexes all servers."""
         groups: list[Ints] = []
 
-        def of(server: int) -> Ints:
+        def list_movable(server: int) -> Ints:
             if not groups:
                 context, table = self._context, self._context.state.chunks
                 whole = context.count_missing() == 0
                 wanted = table.sealed & table.present & whole
-                wanted[[running.move.chunk for running in self.moves.all()]] = False
+                wanted[[running.move.chunk for running in self.moves.list_running()]] = False
                 groups.extend(context.locations.group_by_server(wanted, context.view.count))
             return groups[server]
 
-        return of
+        return list_movable
 
     def _start_planned(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
@@ -251,7 +251,7 @@ class Migration:
 
     def _is_still_right(self, move: Move) -> bool:
         context, view = self._context, self._context.view
-        holders = context.locations.servers(move.chunk)
+        holders = context.locations.list_servers(move.chunk)
         if not context.state.chunks.knows(move.chunk) or context.is_copied(move.chunk):
             return False
         usable = view.alive[move.target] and view.accepting[move.target] and view.alive[move.source]
@@ -268,7 +268,7 @@ class Migration:
         policy, view = self._context.get_policy(move.chunk), self._context.view
         if policy.rule is not None:
             return keeps_rule(policy, view, group, (*without(group, move.source), move.target))
-        if move.target in group and move.target not in self._context.locations.servers(move.chunk):
+        if move.target in group and move.target not in self._context.locations.list_servers(move.chunk):
             return False
         return keeps_rule(policy, view, group, [move.target if server == move.source else server for server in group])
 
@@ -322,7 +322,7 @@ class Migration:
                 if not repair.slots.may_start(now_ns):
                     self._starts_due_ns = repair.slots.starts.blocked_until_ns
                     return effects
-                found = self._drains.next_move(drain, now_ns)
+                found = self._drains.choose_next_move(drain, now_ns)
                 if found is not None:
                     repair.slots.starts.record_start()
                     still.append(drain)
@@ -332,7 +332,7 @@ class Migration:
 
     def _end_round(self, drain: Drain, now_ns: int) -> list[Effect]:
         """End a drain's pass over its replicas: the drain is done, is blocked, or starts another pass."""
-        if any(running.move.source == drain.server for running in self.moves.all()):
+        if any(running.move.source == drain.server for running in self.moves.list_running()):
             # The ends of these moves wake the drain; the time covers the case that none ends.
             drain.next_ns = now_ns + self._context.config.drain.retry_after
             return []
@@ -351,13 +351,13 @@ class Migration:
         """Whether the server may be removed. An unresponsive one may hold the last replica of some chunk."""
         if self._context.view.alive[server]:
             return True
-        leaving_for_good = self._context.state.roster.mode(server) == "decommissioning"
+        leaving_for_good = self._context.state.roster.get_mode(server) == "decommissioning"
         return leaving_for_good and self._replicas.can_do_without(server)
 
     def _on_drained(self, server: int, now_ns: int) -> list[Effect]:
         context, roster = self._context, self._context.state.roster
-        goal = "decommission" if roster.mode(server) == "decommissioning" else "drain"
-        fact = ServerDrained(self._get_name(server), goal, roster.since_ns(server))
+        goal = "decommission" if roster.get_mode(server) == "decommissioning" else "drain"
+        fact = ServerDrained(self._get_name(server), goal, roster.get_mode_since_ns(server))
         effects = context.log(ServerModeSet(server, "retired" if goal == "decommission" else "drained", now_ns))
         self.on_roster_changed()
         effects.append(Emit(fact))
@@ -401,7 +401,7 @@ class Migration:
 
     def _accept_copy(self, running: Running, reply: Cloned, now_ns: int) -> list[Effect]:
         context, move = self._context, running.move
-        holders = context.locations.servers(move.chunk)
+        holders = context.locations.list_servers(move.chunk)
         # If source and target together violate the placement rule, the move continues, and repair finds another place.
         group, policy, wanted = (
             context.list_holders(move.chunk),
@@ -454,7 +454,7 @@ class Migration:
     def _replace_lost_replica(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
         """Use a move's clone to replace a replica that was lost during the move; the source keeps its replica."""
         move = running.move
-        if move.target in self._context.locations.servers(move.chunk):
+        if move.target in self._context.locations.list_servers(move.chunk):
             return []
         effects = self._replicas.on_replica_restored(move.chunk, move.target, now_ns)
         if not self._context.knows_reservation(move.target, running.started_ns, running.dispatch_ns):
@@ -469,7 +469,7 @@ class Migration:
             queued_ns=running.started_ns,
             started_ns=running.started_ns,
         )
-        if self._context.locations.copies(move.chunk) < self._context.count_wanted(move.chunk):
+        if self._context.locations.count_copies(move.chunk) < self._context.count_wanted(move.chunk):
             self._context.repair.add([move.chunk], now_ns)
         return [*effects, Emit(repaired)]
 

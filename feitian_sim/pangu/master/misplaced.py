@@ -16,7 +16,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.legal_targets import excess, find_best_targets, without
+from feitian_sim.pangu.master.legal_targets import compute_excess, find_best_targets, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, place_checked
 from feitian_sim.pangu.rebalance import Move
@@ -72,7 +72,7 @@ class MisplacedChunks:
         for chunk in chunks.tolist():
             if not context.state.chunks.is_coded(chunk) or context.list_members(chunk)[0] != chunk:
                 self._chunks.pop(chunk, None)
-        self._note(chunks[~coded].tolist(), context.locations.servers_of(chunks[~coded].tolist()))
+        self._note(chunks[~coded].tolist(), context.locations.list_servers_by_chunk(chunks[~coded].tolist()))
         firsts = list(dict.fromkeys(context.list_members(chunk)[0] for chunk in chunks[coded].tolist()))
         self._note(firsts, list(map(context.list_holders, firsts)))
 
@@ -98,7 +98,7 @@ class MisplacedChunks:
         if self.next_ns is None:
             self.next_ns = now_ns + self._context.config.drain.retry_after
 
-    def next_move(self, now_ns: int) -> tuple[Move, int] | None:
+    def choose_next_move(self, now_ns: int) -> tuple[Move, int] | None:
         """Return the next move and the server to copy from, or None if no move can start now."""
         waiting = 0
         while (
@@ -111,7 +111,7 @@ class MisplacedChunks:
             if not self._chunks.get(first):
                 continue
             try:
-                found = self._choose(first, now_ns)
+                choice = self._choose(first, now_ns)
             except PlacementImpossible:
                 # The end of a move or of a repair frees the slots.
                 self._queue.append(first)
@@ -119,8 +119,8 @@ class MisplacedChunks:
                 waiting += 1
                 continue
             self._chunks[first] = False
-            if found is not None:
-                return found
+            if choice is not None:
+                return choice
         return None
 
     def _choose(self, first: int, now_ns: int) -> tuple[Move, int] | None:
@@ -132,16 +132,16 @@ class MisplacedChunks:
         if context.is_copied(first):
             self.retry(now_ns)
             return None
-        now = excess(rule, view, group)
-        copies = [(chunk, server) for chunk in members for server in context.locations.servers(chunk)]
+        now = compute_excess(rule, view, group)
+        copies = [(chunk, server) for chunk in members for server in context.locations.list_servers(chunk)]
         rests = [without(group, server) for _, server in copies]
         left = rule.excess(view, np.array(rests, dtype=np.int64))
         # The copies in the most crowded domains come first.
         for place in np.argsort(left, kind="stable")[: np.count_nonzero(left < now)].tolist():
             (chunk, source), rest = copies[place], rests[place]
-            holders, size_bytes = context.locations.servers(chunk), int(context.state.chunks.lengths[chunk])
+            holders, size_bytes = context.locations.list_servers(chunk), int(context.state.chunks.lengths[chunk])
             best = find_best_targets(rule, view, rest, size_bytes, holders)
-            if not best.any() or excess(rule, view, (*rest, int(best.argmax()))) >= now:
+            if not best.any() or compute_excess(rule, view, (*rest, int(best.argmax()))) >= now:
                 continue
             if len(holders) != context.count_wanted(chunk) or self._is_being_written(chunk, now_ns):
                 self.retry(now_ns)

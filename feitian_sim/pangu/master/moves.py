@@ -59,7 +59,7 @@ class Moves:
         running = self._running.get(chunk)
         return None if running is None else running.move
 
-    def all(self) -> list[Running]:
+    def list_running(self) -> list[Running]:
         """Every move in progress, in the order of their start."""
         return list(self._running.values())
 

@@ -67,7 +67,7 @@ class BulkFiles:
     def __len__(self) -> int:
         return len(self.first_chunk) - 1
 
-    def number(self, path: str) -> int | None:
+    def find_number(self, path: str) -> int | None:
         """Return the index of the dataset file at ``path``, or None if ``path`` is not a dataset file."""
         name = path[len(DATASET_DIRECTORY) :]
         if not path.startswith(DATASET_DIRECTORY) or len(name) != _NUMBER_WIDTH or not name.isdigit():
@@ -75,12 +75,12 @@ class BulkFiles:
         number = int(name)
         return number if number < len(self) else None
 
-    def chunks(self, number: int) -> list[int]:
+    def list_chunks(self, number: int) -> list[int]:
         """Return the chunks of dataset file ``number``."""
         return list(range(int(self.first_chunk[number]), int(self.first_chunk[number + 1])))
 
 
-def dataset_path(number: int) -> str:
+def format_dataset_path(number: int) -> str:
     """The path of file ``number`` of the dataset."""
     return f"{DATASET_DIRECTORY}{number:0{_NUMBER_WIDTH}d}"
 
@@ -109,19 +109,19 @@ class Namespace:
         """Whether a file exists at this path."""
         return path in self._files or self._find_row(path) is not None
 
-    def chunks(self, path: str) -> list[int]:
+    def list_chunks(self, path: str) -> list[int]:
         """Chunks of a file. Raises :class:`NamespaceError`."""
         row = self._find_row(path)
         if row is not None:
-            return self._bulk.chunks(row)
+            return self._bulk.list_chunks(row)
         return self._get_file(path).chunks
 
-    def lengths(self, path: str, lengths: Ints) -> list[int]:
+    def list_lengths(self, path: str, lengths: Ints) -> list[int]:
         """Return how many bytes of each of its chunks belong to the file.
 
         ``lengths`` holds the lengths of all chunks, by chunk number. Raises :class:`NamespaceError`.
         """
-        chunks, kept = self.chunks(path), self.get_kept_bytes(path)
+        chunks, kept = self.list_chunks(path), self.get_kept_bytes(path)
         whole: list[int] = lengths[chunks].tolist() if chunks else []
         return [kept.get(chunk, length) for chunk, length in zip(chunks, whole, strict=True)] if kept else whole
 
@@ -130,7 +130,7 @@ class Namespace:
         file = self._files.get(path)
         return {} if file is None else file.kept
 
-    def writer(self, path: str) -> str:
+    def get_writer(self, path: str) -> str:
         """Return the file's exclusive writer, or "" if it has none or the file does not exist."""
         file = self._files.get(path)
         return "" if file is None else file.writer
@@ -139,7 +139,7 @@ class Namespace:
         """Set the file's exclusive writer; "" lets any client write. Raises :class:`NamespaceError`."""
         self._get_mutable_file(path).writer = writer
 
-    def kind(self, path: str) -> FileKind:
+    def get_kind(self, path: str) -> FileKind:
         """Return the kind of the file at ``path``; "" for an ordinary or missing file."""
         file = self._files.get(path)
         return "" if file is None else file.kind
@@ -154,21 +154,21 @@ class Namespace:
         file = self._get_mutable_file(path)
         file.sealed, file.writer = True, ""
 
-    def token(self, path: str) -> str:
+    def get_token(self, path: str) -> str:
         """Return the idempotency token of the request that created a file; empty if there is none."""
         return self._files[path].token if path in self._files else ""
 
-    def names(self, path: str) -> tuple[str, ...]:
+    def list_names(self, path: str) -> tuple[str, ...]:
         """The names in a directory, sorted. Raises :class:`NamespaceError`."""
         if path not in self._directories:
             raise NamespaceError(f"there is no directory {path}", "no-node")
         names = list(self._directories[path])
         if path == DATASET_DIRECTORY:
             skip = len(DATASET_DIRECTORY)
-            names += [dataset_path(row)[skip:] for row in range(self._bulk.listed) if row not in self._moved]
+            names += [format_dataset_path(row)[skip:] for row in range(self._bulk.listed) if row not in self._moved]
         return tuple(sorted(names))
 
-    def names_in_order(self, path: str) -> Iterable[str]:
+    def list_names_in_order(self, path: str) -> Iterable[str]:
         """Return the names in a directory in insertion order; preloaded dataset files are not included."""
         return self._directories.get(path, {})
 
@@ -179,11 +179,11 @@ class Namespace:
                 here = [directory + name for name in names if not name.endswith("/")]
                 yield directory, [(path, self._files[path].chunks) for path in here]
 
-    def dataset_files(self, chunks: Iterable[int]) -> list[tuple[str, list[int]]]:
+    def list_dataset_files(self, chunks: Iterable[int]) -> list[tuple[str, list[int]]]:
         """Return the files that were preloaded with any of these chunks, as (path, preloaded chunks) pairs."""
         bulk = self._bulk
         rows = {int(np.searchsorted(bulk.first_chunk, chunk, side="right")) - 1 for chunk in chunks}
-        return [(dataset_path(row), bulk.chunks(row)) for row in sorted(rows) if 0 <= row < len(bulk)]
+        return [(format_dataset_path(row), bulk.list_chunks(row)) for row in sorted(rows) if 0 <= row < len(bulk)]
 
     def create(self, path: str, token: str, kind: FileKind = "") -> None:
         """Make an empty file and the directories above it. Raises :class:`NamespaceError`."""
@@ -222,7 +222,7 @@ class Namespace:
     def delete(self, path: str) -> list[int]:
         """Remove a file or an empty directory; returns the file's chunks. Raises :class:`NamespaceError`."""
         if path.endswith("/"):
-            if path == "/" or self.names(path):
+            if path == "/" or self.list_names(path):
                 raise NamespaceError(f"{path} is not empty", "not-empty")
             parent, name = split(path[:-1])
             del self._directories[path]
@@ -248,7 +248,7 @@ class Namespace:
 
         Raises :class:`NamespaceError`.
         """
-        chunks = list(self.chunks(path))
+        chunks = list(self.list_chunks(path))
         self.create(new_path, "")
         self._files[new_path] = File("", chunks, dict(self.get_kept_bytes(path)))
         return chunks
@@ -257,7 +257,7 @@ class Namespace:
         """Truncate a file to ``size_bytes`` and return the removed chunks. Raises :class:`NamespaceError`."""
         file, left = self._get_mutable_file(path), size_bytes
         keep = 0
-        for chunk, length in zip(file.chunks, self.lengths(path, lengths), strict=True):
+        for chunk, length in zip(file.chunks, self.list_lengths(path, lengths), strict=True):
             if not left:
                 break
             if left < length:
@@ -281,7 +281,7 @@ class Namespace:
             file.chunks.remove(chunk)
 
     def _find_row(self, path: str) -> int | None:
-        row = self._bulk.number(path)
+        row = self._bulk.find_number(path)
         return None if row is None or row in self._moved else row
 
     def _get_file(self, path: str) -> File:
@@ -297,7 +297,7 @@ class Namespace:
             self._moved[row] = None
             parent, name = split(path)
             self._directories[parent][name] = None
-            self._files[path] = File("", self._bulk.chunks(row))
+            self._files[path] = File("", self._bulk.list_chunks(row))
         return self._get_file(path)
 
 

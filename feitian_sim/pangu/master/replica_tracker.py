@@ -34,7 +34,7 @@ from feitian_sim.pangu.facts.core import (
 from feitian_sim.pangu.facts.moves import ServerJoined
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply
-from feitian_sim.pangu.master.legal_targets import excess, without
+from feitian_sim.pangu.master.legal_targets import compute_excess, without
 from feitian_sim.pangu.messages.master import BadReplica, Done, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.messages.stripes import NONE
 
@@ -93,15 +93,15 @@ class ReplicaTracker:
     def on_replica_restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
         """Record a completed clone on ``server`` as a valid replica of the chunk."""
         context = self._context
-        copies = context.locations.copies(chunk)
+        copies = context.locations.count_copies(chunk)
         context.locations.add(chunk, server)
-        if copies < min(context.locations.copies(chunk), context.count_wanted(chunk)):
+        if copies < min(context.locations.count_copies(chunk), context.count_wanted(chunk)):
             context.missing_balance -= context.state.chunks.is_complete(chunk)
         context.locations.touch(chunk, now_ns)
         effects = self._report_available([chunk])
         if context.stripes is not None:
             effects += self._evaluate_stripes(np.array([chunk], dtype=np.int64), now_ns)
-        if context.locations.copies(chunk) >= context.count_wanted(chunk):
+        if context.locations.count_copies(chunk) >= context.count_wanted(chunk):
             for bad in self._damaged.pop(chunk, ()):
                 effects.append(Emit(CorruptionRepaired(context.view.names[bad], chunk)))
         return effects
@@ -154,7 +154,7 @@ class ReplicaTracker:
         self._damaged.setdefault(chunk, []).append(server)
         if not is_certain:
             context.orphans.add(server, (chunk,), now_ns)
-        elif context.locations.copies(chunk) or self._can_be_rebuilt(chunk):
+        elif context.locations.count_copies(chunk) or self._can_be_rebuilt(chunk):
             effects.append(context.drop(server, (chunk,)))
         return effects + self._queue_repairs(hit, now_ns)
 
@@ -164,7 +164,7 @@ class ReplicaTracker:
         if not context.state.chunks.knows(chunk):
             return []
         context.locations.touch(chunk, now_ns)
-        missing = context.count_wanted(chunk) - context.locations.copies(chunk)
+        missing = context.count_wanted(chunk) - context.locations.count_copies(chunk)
         if missing <= 0:
             return []
         context.missing_balance += missing
@@ -190,7 +190,7 @@ class ReplicaTracker:
             effects.append(Emit(MissingReplicasFound(sealed)))
         if table.stripes is not None:
             # The last master may have left replicas of their chunks, which count in place of pieces on dead servers.
-            firsts = [table.stripes.members(stripe)[0] for stripe in table.stripes.coded_later]
+            firsts = [table.stripes.list_members(stripe)[0] for stripe in table.stripes.coded_later]
             effects += self._evaluate_stripes(np.array(firsts, dtype=np.int64), now_ns)
         return effects
 
@@ -252,8 +252,8 @@ class ReplicaTracker:
         if context.stripes is None or not context.settled:
             return []
         stripes, effects = context.stripes.table, []
-        for stripe in stripes.stripes_of(chunks[table.coded[chunks] & table.present[chunks]].tolist()):
-            missing, members = context.stripes.find_missing(stripe), stripes.members(stripe)
+        for stripe in stripes.list_stripes(chunks[table.coded[chunks] & table.present[chunks]].tolist()):
+            missing, members = context.stripes.find_missing(stripe), stripes.list_members(stripe)
             context.repair.add([chunk for piece, chunk in enumerate(members) if missing >> piece & 1], now_ns)
             unreadable = stripes.list_unreadable(stripe, missing)
             if self._unavailable:
@@ -275,7 +275,7 @@ class ReplicaTracker:
         """
         seen: dict[int, None] = {}
         for chunk in members:
-            for server in self._context.locations.servers(chunk) if chunk != NONE else ():
+            for server in self._context.locations.list_servers(chunk) if chunk != NONE else ():
                 if server in seen:
                     self._context.orphans.add(server, (chunk,), now_ns)
                     return self._remove_replicas(
@@ -393,7 +393,9 @@ class ReplicaTracker:
         """
         context = self._context
         coming = [
-            chunk for chunk in context.coming_to(report.server) if report.server not in context.locations.servers(chunk)
+            chunk
+            for chunk in context.coming_to(report.server)
+            if report.server not in context.locations.list_servers(chunk)
         ]
         # The pieces that clients write need no second report: each is counted or dropped when its stripe is closed.
         unconfirmed = [*coming, *context.written_to(report.server)]
@@ -483,7 +485,7 @@ class ReplicaTracker:
         context, view = self._context, self._context.view
         exchanged: dict[int, int] = {}
         for chunk in surplus[context.state.chunks.coded[surplus]].tolist():
-            other = context.locations.servers(chunk)[0]
+            other = context.locations.list_servers(chunk)[0]
             if view.accepting[server] and self._is_better_place(chunk, server, other):
                 context.locations.remove(chunk, other)
                 context.locations.add(chunk, server)
@@ -504,15 +506,15 @@ class ReplicaTracker:
         policy, view, holders = (
             self._context.get_policy(chunk),
             self._context.view,
-            self._context.locations.servers(chunk),
+            self._context.locations.list_servers(chunk),
         )
         if policy.satisfied(view, holders):
             return None
         swapped = {holder: (*without(holders, holder), server) for holder in holders}
         if (rule := policy.rule) is None:
             return next((holder for holder in holders if policy.satisfied(view, swapped[holder])), None)
-        worst = min(holders, key=lambda holder: excess(rule, view, swapped[holder]))
-        return worst if excess(rule, view, swapped[worst]) < excess(rule, view, holders) else None
+        worst = min(holders, key=lambda holder: compute_excess(rule, view, swapped[holder]))
+        return worst if compute_excess(rule, view, swapped[worst]) < compute_excess(rule, view, holders) else None
 
     def _is_better_place(self, chunk: int, server: int, holder: int) -> bool:
         """Return whether the copy of an erasure-coded fragment on ``server`` should replace the one on ``holder``.
@@ -524,10 +526,12 @@ class ReplicaTracker:
         context, rack = self._context, self._context.view.rack
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
         if not context.settled:
-            return server == context.stripes.table.home(chunk)
+            return server == context.stripes.table.get_home_server(chunk)
         others = list(context.list_holders(chunk))
         others.remove(holder)
         if (rule := context.stripe_policy.rule) is not None:
-            return excess(rule, context.view, (*others, server)) < excess(rule, context.view, (*others, holder))
+            return compute_excess(rule, context.view, (*others, server)) < compute_excess(
+                rule, context.view, (*others, holder)
+            )
         shares = [(candidate in others, bool(rack[candidate] in rack[others])) for candidate in (server, holder)]
         return shares[0] < shares[1]

@@ -78,7 +78,7 @@ class MasterState:
             case ChunkAdded():
                 self.chunks.add(record.chunk, record.servers)
                 self.namespace.add_chunk(record.path, record.chunk)
-                if self.namespace.kind(record.path):
+                if self.namespace.get_kind(record.path):
                     self.chunks.direct[record.chunk] = record.path
             case ChunkSealed():
                 if record.chunk not in self.chunks.direct and not record.block_bytes:
@@ -112,7 +112,7 @@ class MasterState:
                 self.retries.note(record.token)
             case FileSealed():
                 self.namespace.seal(record.path)
-                self._note_final(self.namespace.chunks(record.path))
+                self._note_final(self.namespace.list_chunks(record.path))
                 self.retries.note(record.token)
             case RequestSkipped():
                 self.retries.note(record.token)

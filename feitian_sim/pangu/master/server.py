@@ -198,9 +198,9 @@ class MasterServer(ElectedServer[LeaderTerm]):
     def _emit_record(self, index: int, record: Record) -> None:
         self._sim.emit(record_chosen(self.machine.name, index, record))
 
-    def zone_latency_ns(self, machine: Machine) -> int:
+    def get_zone_latency_ns(self, machine: Machine) -> int:
         """The latency between the zones of a machine and of this master."""
-        return self._datacenter.network.zone_latency_ns(machine, self.machine)
+        return self._datacenter.network.get_zone_latency_ns(machine, self.machine)
 
     # From the election to the term
 
@@ -209,7 +209,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         if self._log.is_leader:
             self._on_log_leader(self._log.epoch)
         elif not self._log.replica.is_voter:
-            self._campaign = self.process.later(max(0, self._next_decline_ns - self._sim.now), self._decline)
+            self._campaign = self.process.call_later(max(0, self._next_decline_ns - self._sim.now), self._decline)
         else:
             self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
@@ -226,7 +226,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
             self.step_down()
             return
         self._log.campaign()
-        self._campaign = self.process.later(self._parts.config.election.retry, self._try_to_lead, until_ns)
+        self._campaign = self.process.call_later(self._parts.config.election.retry, self._try_to_lead, until_ns)
 
     def _decline(self) -> None:
         """Pass the election on. The only candidate is elected again at once, so this is limited to once per retry."""

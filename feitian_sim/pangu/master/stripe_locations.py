@@ -21,13 +21,15 @@ class StripeLocations:
         self.table = table
         self.code = table.code
 
-    def members(self, chunk: int) -> list[int]:
+    def list_members(self, chunk: int) -> list[int]:
         """Return all chunks of the stripe that contains ``chunk``."""
-        return [member for member in self.table.members(self.table.place_of(chunk)[0]) if member != NONE]
+        return [member for member in self.table.list_members(self.table.place_of(chunk)[0]) if member != NONE]
 
-    def servers(self, chunk: int) -> tuple[int, ...]:
+    def list_servers(self, chunk: int) -> tuple[int, ...]:
         """Return the servers that hold the fragments of the stripe that contains ``chunk``."""
-        return tuple([server for held in self._locations.servers_of(self.members(chunk)) for server in held])
+        return tuple(
+            [server for held in self._locations.list_servers_by_chunk(self.list_members(chunk)) for server in held]
+        )
 
     def find_missing(self, stripe: int) -> int:
         """Return a bitmask of the stripe's fragments that have no known copy."""
@@ -40,16 +42,16 @@ class StripeLocations:
         """
         stripe, piece = self.table.place_of(chunk)
         missing = self.find_missing(stripe) | 1 << piece
-        margin = self.code.margin(missing)
+        margin = self.code.compute_margin(missing)
         # A local group can be whole in a stripe that has lost data.
         return margin + 1 if margin >= 0 else int(self.code.reads(piece, missing) is not None)
 
     def place(self, stripe: int) -> StripePlace:
         """The location of a stripe, as sent to clients and chunk servers."""
-        members = self.table.members(stripe)
+        members = self.table.list_members(stripe)
         rows = np.array(members, dtype=np.int64)
         there = rows != NONE
-        servers = np.where(there, self._locations.rows(rows).max(axis=1), NONE)
+        servers = np.where(there, self._locations.get_rows(rows).max(axis=1), NONE)
         versions, lengths = self._chunks.versions[rows], self._chunks.lengths[rows] * there
         return StripePlace(members, tuple(versions.tolist()), tuple(lengths.tolist()), tuple(servers.tolist()))
 

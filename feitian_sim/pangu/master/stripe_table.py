@@ -49,7 +49,7 @@ class StripeTable:
 
     def load(self, chunks: int) -> None:
         """Initialize with the stripes of a dataset of ``chunks`` chunks."""
-        self._dataset_chunks, self._dataset_stripes = chunks, self.code.groups_for(chunks)
+        self._dataset_chunks, self._dataset_stripes = chunks, self.code.count_groups(chunks)
 
     def add(self, members: tuple[int, ...], servers: tuple[int, ...]) -> None:
         """Add a stripe, given the chunk number and the server of each fragment."""
@@ -67,7 +67,7 @@ class StripeTable:
         if self.find_file_chunks(stripe):
             return []
         self.removed_count += 1
-        return [member for member in self.members(stripe) if member != NONE]
+        return [member for member in self.list_members(stripe) if member != NONE]
 
     def place_of(self, chunk: int) -> tuple[int, int]:
         """Return the stripe number of an erasure-coded chunk, and the chunk's index in that stripe."""
@@ -78,11 +78,11 @@ class StripeTable:
         stripe, parity = divmod(chunk - self._dataset_chunks, self._parities)
         return stripe, self.code.data_count + parity
 
-    def stripes_of(self, chunks: Collection[int]) -> list[int]:
+    def list_stripes(self, chunks: Collection[int]) -> list[int]:
         """Return the distinct stripes that contain these erasure-coded chunks."""
         return list(dict.fromkeys([self.place_of(chunk)[0] for chunk in chunks]))
 
-    def members(self, stripe: int) -> tuple[int, ...]:
+    def list_members(self, stripe: int) -> tuple[int, ...]:
         """Return the stripe's chunk numbers in fragment order; ``NONE`` pads the dataset's short last stripe."""
         if stripe >= self._dataset_stripes:
             return self._members[stripe - self._dataset_stripes]
@@ -94,16 +94,16 @@ class StripeTable:
         """Return the chunks of the dataset's stripe that contains ``chunk``; empty if it is not in the dataset."""
         if chunk >= self._dataset_chunks + self._dataset_stripes * self._parities:
             return ()
-        return tuple(member for member in self.members(self.place_of(chunk)[0]) if member != NONE)
+        return tuple(member for member in self.list_members(self.place_of(chunk)[0]) if member != NONE)
 
-    def home(self, chunk: int) -> int:
+    def get_home_server(self, chunk: int) -> int:
         """Return the server assigned to the chunk when its stripe was encoded; ``NONE`` for a dataset chunk."""
         stripe, piece = self.place_of(chunk)
         return self._homes[stripe - self._dataset_stripes][piece] if stripe >= self._dataset_stripes else NONE
 
     def find_file_chunks(self, stripe: int) -> dict[int, int]:
         """Return the stripe's data chunks that still belong to a file, keyed by their index in the stripe."""
-        data = self.members(stripe)[: self.code.data_count]
+        data = self.list_members(stripe)[: self.code.data_count]
         return {piece: chunk for piece, chunk in enumerate(data) if chunk != NONE and chunk not in self.deleted}
 
     def list_without_file(self) -> Ints:
@@ -115,7 +115,7 @@ class StripeTable:
     def find_missing(self, stripe: int, copies: npt.NDArray[np.int8]) -> int:
         """Return a bitmask of the stripe's fragments that have no copy; ``copies`` is indexed by chunk."""
         mask = 0
-        for piece, chunk in enumerate(self.members(stripe)):
+        for piece, chunk in enumerate(self.list_members(stripe)):
             if chunk != NONE and copies.item(chunk) <= 0:
                 mask |= 1 << piece
         return mask

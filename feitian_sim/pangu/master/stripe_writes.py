@@ -140,7 +140,7 @@ class StripeWrites:
 
     def _check_file(self, request: AddStripe, now_ns: int) -> None:
         tree = self._context.state.namespace
-        if len(tree.chunks(request.path)) != request.position or tree.token(request.path) != request.token:
+        if len(tree.list_chunks(request.path)) != request.position or tree.get_token(request.path) != request.token:
             raise NamespaceError(f"{request.path} has been changed or replaced during the write")
         self._files.check_writer(request.path, "", now_ns)
 

@@ -109,7 +109,7 @@ def describe_clone(
     """Return a trace fact for a repair command, with the concurrency counts and limits that checkers verify."""
     view, maximum = context.view, context.repair.slots.max_clones
     clone = context.repair.slots.running.get(command.chunk)
-    copies = clone.copies_left if clone is not None else context.locations.copies(command.chunk)
+    copies = clone.copies_left if clone is not None else context.locations.count_copies(command.chunk)
     if isinstance(command, CloneChunk):
         source, instead = command.source, _find_more_urgent(context, command, copies, target, now_ns)
     else:
@@ -150,7 +150,7 @@ def _find_more_urgent(context: MasterContext, command: CloneChunk, copies: int, 
     if context.repair.planner.is_overridden("compute_delay_ns"):
         return -1
     for chunk, since_ns in context.repair.queue.waiting.items():
-        holders = context.locations.servers(chunk)
+        holders = context.locations.list_servers(chunk)
         if not 0 < len(holders) < copies or source not in holders or target in holders:
             continue
         if not table.knows(chunk) or not table.sealed[chunk] or chunk in table.blocks or table.is_coded(chunk):
@@ -189,7 +189,7 @@ def describe_drops(
             length_bytes=int(table.lengths[chunk]),
             is_coded=is_coded,
             wanted=1 if is_coded else context.config.replicas,
-            listed=" ".join(view.names[holder] for holder in context.locations.servers(chunk) if view.alive[holder]),
+            listed=" ".join(view.names[holder] for holder in context.locations.list_servers(chunk) if view.alive[holder]),
             is_new=cause is not None and (chunk, server) in _list_copies(cause),
             named=" ".join(view.names[member] for member in table.blocks[chunk].servers) if chunk in table.blocks else "",
         )

@@ -7,7 +7,7 @@ from feitian_sim.pangu.messages.chunks import AppendRefused, PullRefused, WriteR
 from feitian_sim.pangu.messages.master import CloneFailed, Failed
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error code of an answer that rejects a request, or the name of its class if it has no code."""
     if isinstance(answer, Failed) and answer.code:
         return (answer.code,)

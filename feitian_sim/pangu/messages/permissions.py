@@ -17,25 +17,25 @@ CHUNKS = f"{CELL}/.chunks"
 SERVERS = f"{CELL}/.servers"
 
 
-def _path(message: Any) -> str:
+def _qualify_path(message: Any) -> str:
     return CELL + str(message.path)
 
 
-def _new_path(message: Any) -> str:
+def _qualify_new_path(message: Any) -> str:
     return CELL + str(message.new_path)
 
 
-READ_FILE = Need("read", _path)
-WRITE_FILE = Need("write", _path)
-CREATE_FILE = Need("create", _path)
+READ_FILE = Need("read", _qualify_path)
+WRITE_FILE = Need("write", _qualify_path)
+CREATE_FILE = Need("create", _qualify_path)
 #: To create a file and write to it.
-START_FILE = Need("create", _path, also=WRITE_FILE)
+START_FILE = Need("create", _qualify_path, also=WRITE_FILE)
 #: On the old path and on the new one.
-RENAME_FILE = Need("write", _path, also=Need("write", _new_path))
+RENAME_FILE = Need("write", _qualify_path, also=Need("write", _qualify_new_path))
 #: To read a file and create another.
-SNAPSHOT_FILE = Need("read", _path, also=Need("create", _new_path))
-DELETE_FILE = Need("delete", _path)
-LIST_DIRECTORY = Need("list", _path)
+SNAPSHOT_FILE = Need("read", _qualify_path, also=Need("create", _qualify_new_path))
+DELETE_FILE = Need("delete", _qualify_path)
+LIST_DIRECTORY = Need("list", _qualify_path)
 READ_CHUNK = Need("read", CHUNKS)
 WRITE_CHUNK = Need("write", CHUNKS)
 #: For chunk servers and masters among themselves.

@@ -51,13 +51,15 @@ class StripePlace:
             return 0
         return mask_of(piece for piece, server in enumerate(self.servers) if server in servers)
 
-    def reads(self, code: Redundancy, piece: int, missing: int, order: Sequence[int] = ()) -> tuple[int, ...] | None:
+    def choose_reads(
+        self, code: Redundancy, piece: int, missing: int, order: Sequence[int] = ()
+    ) -> tuple[int, ...] | None:
         """Return the fragments to read to rebuild ``piece``, as :meth:`.Redundancy.reads` does, minus padding."""
         if not order and NONE not in self.chunks:
             return code.reads(piece, missing)
         zeros = [index for index, chunk in enumerate(self.chunks) if chunk == NONE]
-        found = code.reads(piece, missing, list(dict.fromkeys((*zeros, *order, *range(code.width)))))
-        return None if found is None else tuple(index for index in found if index not in zeros)
+        sources = code.reads(piece, missing, list(dict.fromkeys((*zeros, *order, *range(code.width)))))
+        return None if sources is None else tuple(index for index in sources if index not in zeros)
 
     def repair_reads(
         self, code: Redundancy, piece: int, missing: int, order: Sequence[int] = ()
@@ -212,7 +214,7 @@ class EncodeStripe:
     #: Whether pieces may share a machine. Every target then gets a list of its pieces, to keep them on distinct disks.
     shares_machines: bool = False
 
-    def chunks_for(self, server: int) -> list[int]:
+    def list_chunks_for(self, server: int) -> list[int]:
         """Return the chunks whose target is ``server``."""
         return [chunk for chunk, target in zip(self.stripe.chunks, self.targets, strict=True) if target == server]
 

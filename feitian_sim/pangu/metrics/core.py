@@ -17,17 +17,17 @@ from feitian_sim.kernel.measures.metric import (
     Metric,
     Tables,
     count,
-    failovers,
     largest,
-    rows,
+    measure_failovers,
+    select_rows,
 )
-from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, request_count, weights, with_bins
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, get_weights, request_count, with_bins
 from feitian_sim.kernel.measures.request_latency import (
     FAILURES_COUNT,
+    compute_per_active_s,
+    compute_per_period_s,
     find_load_periods,
     find_loads,
-    per_active_s,
-    per_s_of,
     request_latencies,
     sum_within,
 )
@@ -35,13 +35,13 @@ from feitian_sim.kernel.measures.shortfall import mark_shortened
 from feitian_sim.pangu.facts.core import SERVICES
 from feitian_sim.pangu.metrics.periods import LEADERSHIP, RepairRequests
 from feitian_sim.pangu.metrics.recovery import (
-    critical_group_s,
+    measure_critical_group_s,
     measure_restore_s,
+    measure_time_at_risk_s,
     repair_bytes_per_s,
-    time_at_risk_s,
 )
 from feitian_sim.replog.metrics import create_elections_metric
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.runtime.warm_cache import measure_hit_ratio
 
 _OPERATION = "pangu.operation"
@@ -88,72 +88,76 @@ def _restrict_to_clients(
     return measure
 
 
-def latency_s(op: str, tables: Tables) -> Durations | None:
+def measure_latency_s(op: str, tables: Tables) -> Durations | None:
     """Return the latencies in seconds of the operations of type ``op``, failed and unfinished ones included."""
-    return request_latencies(tables, _OPERATION, op, ended=with_bins(tables).settled(_OPERATION), op=op)
+    return request_latencies(tables, _OPERATION, op, ended=with_bins(tables).select_after_warmup(_OPERATION), op=op)
 
 
-def latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: str) -> Durations | None:
-    """Return the latencies of the weighted rows ``done``, with unfinished operations as in :meth:`Tables.durations`."""
+def collect_latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: str) -> Durations | None:
+    """Return the latencies of the weighted rows ``done``, and of operations that have not finished."""
     ended = done["time_s"] - done["start_s"] if done and len(done["time_s"]) else None
-    found = tables.durations(ended, ends_as, *what)
-    if found is None or ended is None:
-        return found
-    return mark_shortened(found.repeat(weights(done)), tables, done["time_s"])
+    durations = tables.collect_durations(ended, ends_as, *what)
+    if durations is None or ended is None:
+        return durations
+    return mark_shortened(durations.repeat(get_weights(done)), tables, done["time_s"])
 
 
-def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
+def measure_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
     """Return the throughput of ``ops`` while the loads that have them were active; None if none started."""
     if not _were_started(ops, tables):
         return None
-    done = with_bins(tables).settled(_OPERATION, op=ops, ok=True)
+    done = with_bins(tables).select_after_warmup(_OPERATION, op=ops, ok=True)
     moved_bytes = float(np.sum(done.get("size_bytes", 0)))
-    moved_bytes += _in_flight_bytes(ops, tables, tables.duration_s) - _in_flight_bytes(ops, tables, tables.warmup_s)
-    return per_active_s(tables, _OPERATION, max(0.0, moved_bytes), loads=find_loads(tables, _OPERATION, ops))
+    moved_bytes += _sum_in_flight_bytes(ops, tables, tables.duration_s) - _sum_in_flight_bytes(
+        ops, tables, tables.warmup_s
+    )
+    return compute_per_active_s(tables, _OPERATION, max(0.0, moved_bytes), loads=find_loads(tables, _OPERATION, ops))
 
 
-def service_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
+def measure_service_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
     """Return the throughput of the services' ``ops`` while a load of any system was active; None if none started."""
     if not _were_started(ops, tables):
         return None
-    periods, done = find_load_periods(tables), tables.settled(_OPERATION, op=ops, ok=True)
+    periods, done = find_load_periods(tables), tables.select_after_warmup(_OPERATION, op=ops, ok=True)
     moved_bytes = sum_within(periods, done["size_bytes"], done["start_s"], done["time_s"]) if done else 0.0
     if periods[0][0] == tables.warmup_s:
-        moved_bytes -= _in_flight_bytes(ops, tables, tables.warmup_s)
+        moved_bytes -= _sum_in_flight_bytes(ops, tables, tables.warmup_s)
     if periods[-1][1] == tables.duration_s:
-        moved_bytes += _in_flight_bytes(ops, tables, tables.duration_s)
-    return per_s_of(periods, max(0.0, moved_bytes))
+        moved_bytes += _sum_in_flight_bytes(ops, tables, tables.duration_s)
+    return compute_per_period_s(periods, max(0.0, moved_bytes))
 
 
-def _in_flight_bytes(ops: tuple[str, ...], tables: Tables, time_s: float) -> float:
+def _sum_in_flight_bytes(ops: tuple[str, ...], tables: Tables, time_s: float) -> float:
     """Return the bytes that unfinished ``ops`` had moved at ``time_s``: the end of the warm-up or of the run."""
-    samples = rows(tables.columns(_PROGRESS), op=ops)
+    samples = select_rows(tables.columns(_PROGRESS), op=ops)
     return float(np.sum(samples["in_flight_bytes"][np.abs(samples["time_s"] - time_s) < 1e-6])) if samples else 0.0
 
 
 def _were_started(ops: tuple[str, ...], tables: Tables) -> bool:
-    ended = request_count(with_bins(tables).settled(_OPERATION, op=ops))
-    return ended > 0 or tables.durations(None, _OPERATION, *ops) is not None
+    ended = request_count(with_bins(tables).select_after_warmup(_OPERATION, op=ops))
+    return ended > 0 or tables.collect_durations(None, _OPERATION, *ops) is not None
 
 
-def operations_failed(tables: Tables) -> Measured:
+def count_failed_operations(tables: Tables) -> Measured:
     """Return the number of operations that failed after the warm-up."""
-    return float(request_count(with_bins(tables).settled(_OPERATION, ok=False)))
+    return float(request_count(with_bins(tables).select_after_warmup(_OPERATION, ok=False)))
 
 
-def operations_open(tables: Tables) -> float | None:
+def count_open_operations(tables: Tables) -> float | None:
     """Return the number of operations still in flight at the end of the run."""
-    still = tables.durations(None, _OPERATION)
-    return None if still is None and not tables.count(_OPERATION) + tables.count(_BIN) else float(len(still or ()))
+    unfinished = tables.collect_durations(None, _OPERATION)
+    return (
+        None if unfinished is None and not tables.count(_OPERATION) + tables.count(_BIN) else float(len(unfinished or ()))
+    )
 
 
-def longest_pause_s(tables: Tables) -> Measured:
+def measure_longest_pause_s(tables: Tables) -> Measured:
     """The longest time for which one client's operation made no progress."""
-    pauses = tables.durations(tables.settled(_PAUSED).get("pause_s"), _PAUSED)
+    pauses = tables.collect_durations(tables.select_after_warmup(_PAUSED).get("pause_s"), _PAUSED)
     if pauses is not None and len(pauses):
-        return pauses.longest()
+        return pauses.compute_max()
     # Histograms of latency do not show whether an operation stalled.
-    return None if operations_open(tables) is None or tables.count(_BIN) else 0.0
+    return None if count_open_operations(tables) is None or tables.count(_BIN) else 0.0
 
 
 def repair_latency_s(op: str, tables: Tables) -> Measured:
@@ -180,15 +184,15 @@ def _count_dead_servers(tables: Tables) -> float:
     """Count each server once for each registration after which it was declared dead."""
     registered_s: dict[str, list[float]] = {}
     for kind in ("pangu.server_returned", "pangu.joined"):
-        for server, time_s in zip(tables.column(kind, "server"), tables.column(kind, "time_s"), strict=True):
+        for server, time_s in zip(tables.read_column(kind, "server"), tables.read_column(kind, "time_s"), strict=True):
             insort(registered_s.setdefault(server, []), time_s)
     verdicts = zip(
-        tables.column("pangu.server_dead", "server"), tables.column("pangu.server_dead", "time_s"), strict=True
+        tables.read_column("pangu.server_dead", "server"), tables.read_column("pangu.server_dead", "time_s"), strict=True
     )
     return float(len({(server, bisect_left(registered_s.get(server, []), time_s)) for server, time_s in verdicts}))
 
 
-def detection_s(tables: Tables) -> Measured:
+def measure_detection_s(tables: Tables) -> Measured:
     """Seconds from each crash of a server's machine until the first master declares the server dead."""
     # At the same instant, a restart sorts first and a death last.
     kinds = {
@@ -199,7 +203,9 @@ def detection_s(tables: Tables) -> Measured:
     events = sorted(
         (time_s, step, row, name)
         for step, (kind, column) in enumerate(kinds.items())
-        for row, (time_s, name) in enumerate(zip(tables.column(kind, "time_s"), tables.column(kind, column), strict=True))
+        for row, (time_s, name) in enumerate(
+            zip(tables.read_column(kind, "time_s"), tables.read_column(kind, column), strict=True)
+        )
     )
     down_since_s: dict[str, float] = {}
     waits: list[float] = []
@@ -210,17 +216,17 @@ def detection_s(tables: Tables) -> Measured:
             down_since_s[name] = time_s
         elif name in down_since_s:
             waits.append(float(time_s - down_since_s.pop(name)))
-    return tables.durations(np.array(waits) if waits else None, "pangu.server_dead")
+    return tables.collect_durations(np.array(waits) if waits else None, "pangu.server_dead")
 
 
-def recovery_s(tables: Tables) -> Measured:
+def measure_recovery_s(tables: Tables) -> Measured:
     """Return, per repaired chunk, the seconds from entering the repair queue until its copy was restored."""
     repairs = tables.columns(_REPAIR)
-    found = tables.durations(repairs["time_s"] - repairs["queued_s"] if repairs else None, _REPAIR)
-    return found.repeat(repairs["chunks"]) if repairs and found is not None else found
+    durations = tables.collect_durations(repairs["time_s"] - repairs["queued_s"] if repairs else None, _REPAIR)
+    return durations.repeat(repairs["chunks"]) if repairs and durations is not None else durations
 
 
-def replicas_missing(tables: Tables) -> Measured:
+def count_missing_replicas(tables: Tables) -> Measured:
     """Return the number of replicas missing at the end of the run."""
     columns = tables.columns("pangu.redundancy")
     if not columns:
@@ -229,29 +235,29 @@ def replicas_missing(tables: Tables) -> Measured:
     return float(np.sum(columns["missing"][last] * columns["chunks"][last]))
 
 
-def corruptions_unrepaired(tables: Tables) -> float:
+def count_unrepaired_corruptions(tables: Tables) -> float:
     """Return the number of detected corrupt replicas whose chunk is still under-replicated at the end."""
-    return float(len(tables.durations(None, "pangu.corruption_repaired") or ()))
+    return float(len(tables.collect_durations(None, "pangu.corruption_repaired") or ()))
 
 
-def chunks_lost(tables: Tables) -> Measured:
+def count_lost_chunks(tables: Tables) -> Measured:
     """Return the number of chunks that have no good replica at the end of the run.
 
     If the final survey of the disks is missing, count the chunks that the master declared lost.
     """
-    surveyed = tables.last("pangu.survival", "lost")
-    return float(len(np.unique(tables.column("pangu.chunk_lost", "chunk")))) if surveyed is None else surveyed
+    surveyed = tables.find_last("pangu.survival", "lost")
+    return float(len(np.unique(tables.read_column("pangu.chunk_lost", "chunk")))) if surveyed is None else surveyed
 
 
-def replicas_unaccounted(tables: Tables) -> Measured:
+def count_unaccounted_replicas(tables: Tables) -> Measured:
     """Return the largest gap between the master's running total of missing replicas and a full recount."""
-    gaps = tables.column("pangu.shortage", "expected") - tables.column("pangu.shortage", "replicas")
+    gaps = tables.read_column("pangu.shortage", "expected") - tables.read_column("pangu.shortage", "replicas")
     return float(np.max(np.abs(gaps))) if len(gaps) else None
 
 
 def count_acknowledged_lost(tables: Tables) -> Measured:
     """Return the number of files that have lost acknowledged data or metadata, as of the last sample."""
-    names, contents = (tables.last("pangu.acknowledged_files", column) for column in ("lost_metadata", "lost_bytes"))
+    names, contents = (tables.find_last("pangu.acknowledged_files", column) for column in ("lost_metadata", "lost_bytes"))
     return None if names is None or contents is None else names + contents
 
 
@@ -267,7 +273,7 @@ METRICS: tuple[Metric, ...] = (
         "included, to full redundancy, summed over all incidents (pangu.at_risk). It is exact, by ground truth: a "
         "replica is missing while it is destroyed or corrupt, or its chunk server is down, paused or cut off from the "
         "masters. A lower bound if redundancy is not full at the end of the run, as after a loss of data.",
-        time_at_risk_s,
+        measure_time_at_risk_s,
         label="time degraded",
         category="duration",
         cumulative=True,
@@ -282,7 +288,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.chunk_unavailable and pangu.chunk_lost. A coded chunk is lost only if its stripe cannot decode it, "
         "or with pangu.coding.stripe_unit any other of its chunks; "
         "parities and empty chunks do not count, and an open chunk counts if it has lost acknowledged bytes.",
-        chunks_lost,
+        count_lost_chunks,
         label="chunks lost",
         category="loss",
         better="lower",
@@ -296,7 +302,7 @@ METRICS: tuple[Metric, ...] = (
             f"ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
             "ended (run.unfinished) counts with the time until the end of the run. In the batched model, each "
             "pangu.operation_bin counts as the operations that it stands for. " + FAILURES_COUNT,
-            _restrict_to_clients(partial(latency_s, op)),
+            _restrict_to_clients(partial(measure_latency_s, op)),
             label=f"Pangu {op.replace('-', ' ')} latency",
             category="duration",
             better="lower",
@@ -314,7 +320,7 @@ METRICS: tuple[Metric, ...] = (
         "end of the run. Operations that span the end of the warm-up or of the run count in part "
         "(pangu.progress), failed ones not at all. Those of the platform's services are in "
         "pangu.service_write_bytes_per_s.",
-        _restrict_to_clients(partial(bytes_per_s, ("write", "append"))),
+        _restrict_to_clients(partial(measure_bytes_per_s, ("write", "append"))),
         label="Pangu write throughput",
         category="rate",
         better="higher",
@@ -325,7 +331,7 @@ METRICS: tuple[Metric, ...] = (
         "B/s",
         "As pangu.write_bytes_per_s, of the loads' reads. Those of the platform's services are in "
         "pangu.service_read_bytes_per_s.",
-        _restrict_to_clients(partial(bytes_per_s, ("read",))),
+        _restrict_to_clients(partial(measure_bytes_per_s, ("read",))),
         label="Pangu read throughput",
         category="rate",
         better="higher",
@@ -356,7 +362,7 @@ METRICS: tuple[Metric, ...] = (
             f"Bytes of the operations ({', '.join(ops)}) that belong to no load of Pangu, over the time after the "
             "warm-up in which any load was active: the traffic of jobs, tables, objects and virtual disks. "
             "Repairs and moves do not count.",
-            _restrict_to_clients(partial(service_bytes_per_s, ops), services=True),
+            _restrict_to_clients(partial(measure_service_bytes_per_s, ops), services=True),
             label=f"Pangu {name}s by services",
             category="rate",
         )
@@ -367,7 +373,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Operations of the loads that failed after the warm-up (pangu.operation with ok=false): the client gave up at "
         "its deadline, or the request was rejected for good. Operations of set-up and of services do not count.",
-        _restrict_to_clients(operations_failed),
+        _restrict_to_clients(count_failed_operations),
         label="failed Pangu operations",
         category="failure",
         better="lower",
@@ -377,7 +383,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.operations_open_count",
         "",
         "Operations of the loads that had started and not ended when the run did (run.unfinished).",
-        _restrict_to_clients(operations_open),
+        _restrict_to_clients(count_open_operations),
         label="Pangu operations in flight",
         category="level",
     ),
@@ -387,7 +393,7 @@ METRICS: tuple[Metric, ...] = (
         "The longest time for which an operation of a load made no progress: the largest pangu.client_paused.pause_s, "
         "from the first failed attempt until data was read or is durable, the operation ended or the run ended. "
         "Pauses that end within the warm-up are left out. The batched model does not measure it.",
-        _restrict_to_clients(longest_pause_s),
+        _restrict_to_clients(measure_longest_pause_s),
         label="longest time without progress of a Pangu operation",
         category="failure",
         cumulative=False,
@@ -398,7 +404,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from hardware.machine_crashed to the next pangu.server_dead of the same machine, unless it has restarted "
         "before. A machine that is down at the end of the run and not yet declared dead counts with the time until then.",
-        detection_s,
+        measure_detection_s,
         label="chunk server failure detection",
         category="duration",
         better="lower",
@@ -412,7 +418,7 @@ METRICS: tuple[Metric, ...] = (
         "lacks several copies runs until the last is restored. A chunk that is still missing "
         "copies counts with the time until the end of the run, also if no copy is on a live server, unless it is lost "
         "(pangu.chunk_lost).",
-        recovery_s,
+        measure_recovery_s,
         label="chunk repair after detection",
         category="duration",
         better="lower",
@@ -437,7 +443,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "The largest number of groups (stripes, and replicated chunks) that were missing a piece or a replica at one "
         "instant (pangu.at_risk).",
-        lambda tables: float(np.max(tables.column(_AT_RISK, "groups"), initial=0)),
+        lambda tables: float(np.max(tables.read_column(_AT_RISK, "groups"), initial=0)),
         label="peak degraded groups",
         category="level",
         better="lower",
@@ -447,7 +453,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "The largest number of degraded groups that one more loss could destroy, or that could not be read in full, at "
         "one instant (pangu.at_risk). For replicas, these are the chunks with at most one copy left.",
-        lambda tables: float(np.max(tables.column(_AT_RISK, "critical_groups"), initial=0)),
+        lambda tables: float(np.max(tables.read_column(_AT_RISK, "critical_groups"), initial=0)),
         label="peak critical groups",
         category="level",
         better="lower",
@@ -457,7 +463,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "The time with one copy left, summed over all chunks; for a code, the time in which one more loss could destroy "
         "a stripe (pangu.at_risk: the integral of critical_groups). A lower bound if some are left at the end.",
-        critical_group_s,
+        measure_critical_group_s,
         label="chunk time without redundancy",
         category="duration",
         cumulative=True,
@@ -468,7 +474,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Chunks that are missing one or more replicas, as pangu.time_at_risk_s defines it, at the end of the run "
         "(pangu.survival). Under a code, all chunks of data in the stripes that are missing a piece.",
-        partial(Tables.last, kind="pangu.survival", column="under_replicated"),
+        partial(Tables.find_last, kind="pangu.survival", column="under_replicated"),
         label="chunks degraded",
         category="failure",
         measured_with=("pangu.survival",),
@@ -479,7 +485,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Replicas, or pieces of stripes, that the chunks of pangu.under_replicated_chunks_count are missing (the last "
         "pangu.redundancy: sum of missing times chunks).",
-        replicas_missing,
+        count_missing_replicas,
         label="missing replicas",
         category="failure",
         measured_with=("pangu.redundancy",),
@@ -540,7 +546,7 @@ METRICS: tuple[Metric, ...] = (
         "Replicas that the master found missing, less those that were restored, came back with a server, were no longer "
         "needed (their chunk was deleted or coded) or are still missing in its table of locations; the largest gap in "
         "any pangu.shortage. A new master starts from what it finds missing. 0 when every replica is accounted for.",
-        replicas_unaccounted,
+        count_unaccounted_replicas,
         label="replicas unaccounted for",
         category="balance",
     ),
@@ -585,7 +591,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "pangu.corruptions_found_count less pangu.corruptions_unrepaired_count: corrupt replicas whose chunk is back at "
         "full redundancy at the end of the run, or was deleted.",
-        lambda tables: tables.count("pangu.corruption_found") - corruptions_unrepaired(tables),
+        lambda tables: tables.count("pangu.corruption_found") - count_unrepaired_corruptions(tables),
         label="corrupt replicas repaired",
         category="total",
     ),
@@ -594,7 +600,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Corrupt replicas that were found (pangu.corruption_found) and whose chunk is not back at full redundancy at the "
         "end of the run, counted on the disks (run.unfinished).",
-        corruptions_unrepaired,
+        count_unrepaired_corruptions,
         label="corrupt replicas not repaired",
         category="failure",
         better="lower",
@@ -625,7 +631,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the end of an active master (pangu.master_stopped) until the next one serves (pangu.master_ready), or "
         "until the end of the run.",
-        partial(failovers, "pangu.master_stopped", "pangu.master_ready", service="pangu.master"),
+        partial(measure_failovers, "pangu.master_stopped", "pangu.master_ready", service="pangu.master"),
         label="Pangu master failover",
         category="duration",
         better="lower",
@@ -638,13 +644,15 @@ METRICS: tuple[Metric, ...] = (
         "Time that each elected master needed to recover its state from the log (pangu.master_ready). One that still "
         "recovers at the end of the run counts with the time since its election. A restarted master loads its image "
         "before the election; pangu.failover_s includes that.",
-        lambda tables: tables.durations(tables.columns("pangu.master_ready").get("recovery_s"), "pangu.master_ready"),
+        lambda tables: tables.collect_durations(
+            tables.columns("pangu.master_ready").get("recovery_s"), "pangu.master_ready"
+        ),
         label="Pangu master log replay",
         category="duration",
         better="lower",
         statistics=True,
     ),
-    *overload_metrics("pangu", "Pangu", "pangu.operation"),
+    *create_overload_metrics("pangu", "Pangu", "pangu.operation"),
     LEADERSHIP.create_metric(),
     create_elections_metric(system="pangu", title="Pangu", group=LEADERSHIP.group),
 )

@@ -18,7 +18,7 @@ from feitian_sim.kernel.measures.metric import (
     count,
     largest,
     lasted,
-    rows,
+    select_rows,
 )
 
 _MOVE = "pangu.move"
@@ -67,12 +67,12 @@ class MoveSummary:
 
 def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
     """Summarize the moves for ``reason``, drain or balance; None if none were needed."""
-    moves = rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason=reason)
+    moves = select_rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason=reason)
     started_s, ended_s = (moves[name] if moves else np.zeros(0) for name in ("started_s", "time_s"))
     if reason == "balance":
         starts_s, ends_s = _find_balancing(tables, ended_s)
     else:
-        ordered_s, drained_s = (tables.column("pangu.drained", name) for name in ("started_s", "time_s"))
+        ordered_s, drained_s = (tables.read_column("pangu.drained", name) for name in ("started_s", "time_s"))
         starts_s, ends_s = _add_unfinished(tables, ordered_s, drained_s, "pangu.drained")
     if not len(starts_s):
         return None
@@ -88,7 +88,7 @@ def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
 
 def _add_unfinished(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:
     """Add the unfinished work of a kind to the starts and ends. Its end is infinite."""
-    still = tables.durations(None, ends_as, *what)
+    still = tables.collect_durations(None, ends_as, *what)
     open_s = np.zeros(0) if still is None else still.open
     return np.append(starts_s, tables.duration_s - open_s), np.append(ends_s, np.full(len(open_s), np.inf))
 
@@ -104,7 +104,7 @@ def _merge_periods(starts_s: Floats, ends_s: Floats, until_s: float) -> tuple[tu
 def _find_returns_s(tables: Tables) -> Floats:
     """Return when servers came back that had been declared dead. The others have only registered with a new master."""
     dead, returned = (
-        zip(tables.column(kind, "server").tolist(), tables.column(kind, "time_s").tolist(), strict=True)
+        zip(tables.read_column(kind, "server").tolist(), tables.read_column(kind, "time_s").tolist(), strict=True)
         for kind in ("pangu.server_dead", "pangu.server_returned")
     )
     first_deaths_s = dict(reversed(list(dead)))
@@ -118,15 +118,17 @@ def _find_balancing(tables: Tables, moved_s: Column) -> tuple[Floats, Floats]:
     first plan. It ends with its last move, which ``moved_s`` gives. After a loss, CRUSH also moves a few intact
     pieces. These queue among the repairs, and are no such period in a run that has only lost disks so far.
     """
-    times_s = tables.column(_PLANNED, "time_s")
-    edges = np.flatnonzero(np.diff(np.r_[False, tables.column(_PLANNED, "state").astype(str) != "balanced", False]))
-    requested_s = tables.column("operations.requested", "time_s")
+    times_s = tables.read_column(_PLANNED, "time_s")
+    edges = np.flatnonzero(np.diff(np.r_[False, tables.read_column(_PLANNED, "state").astype(str) != "balanced", False]))
+    requested_s = tables.read_column("operations.requested", "time_s")
     joined = tables.lookup("pangu.joined", "server", "time_s")
-    machines, actions = (tables.column("operations.requested", name).tolist() for name in ("machine", "action"))
+    machines, actions = (tables.read_column("operations.requested", name).tolist() for name in ("machine", "action"))
     joined_s = [joined.get(name, 0.0) if action == "add" else 0.0 for name, action in zip(machines, actions, strict=True)]
     effective_s, moved_s = np.maximum(requested_s, joined_s), np.sort(moved_s)
-    remapped_s = tables.column("pangu.groups_remapped", "time_s")
-    gained_s = np.concatenate([requested_s, _find_returns_s(tables), *(tables.column(kind, "time_s") for kind in _GAINS)])
+    remapped_s = tables.read_column("pangu.groups_remapped", "time_s")
+    gained_s = np.concatenate(
+        [requested_s, _find_returns_s(tables), *(tables.read_column(kind, "time_s") for kind in _GAINS)]
+    )
     periods = []
     for first, after in edges.reshape(-1, 2).tolist():
         since_s = times_s[first - 1] if first else 0.0
@@ -146,8 +148,8 @@ def _find_balancing(tables: Tables, moved_s: Column) -> tuple[Floats, Floats]:
 
 def measure_paused_s(tables: Tables) -> float:
     """Return the seconds for which the rebalancer has waited for repair."""
-    lasted_s = np.diff(tables.column(_PLANNED, "time_s"), append=tables.duration_s)
-    return float(lasted_s[tables.column(_PLANNED, "state").astype(str) == "paused"].sum())
+    lasted_s = np.diff(tables.read_column(_PLANNED, "time_s"), append=tables.duration_s)
+    return float(lasted_s[tables.read_column(_PLANNED, "state").astype(str) == "paused"].sum())
 
 
 def find_blocked_drains(tables: Tables) -> dict[str, str]:
@@ -174,35 +176,35 @@ def _compute_move_rate(reason: str, tables: Tables) -> Measured:
 
 
 def _balance_total(tables: Tables) -> float:
-    size_bytes, states = _sum_moved_bytes(tables, reason="balance"), tables.column(_PLANNED, "state")
+    size_bytes, states = _sum_moved_bytes(tables, reason="balance"), tables.read_column(_PLANNED, "state")
     return AtLeast(size_bytes) if len(states) and states[-1] != "balanced" else size_bytes
 
 
-def servers_joining(tables: Tables) -> Measured:
+def count_joining_servers(tables: Tables) -> Measured:
     """Return the number of machines that were off when added and whose chunk server has not registered yet."""
     if not tables.count("operations.requested", action="add"):
         return None
     added = _find_latest_times(tables, "operations.requested", "machine", action="add")
     off = _find_latest_times(tables, "hardware.machine_switched_off", "machine")
     joined, returned = (_find_latest_times(tables, kind, "server") for kind in ("pangu.joined", "pangu.server_returned"))
-    there = {machine: max(joined.get(machine, -1.0), returned.get(machine, -1.0)) for machine in added}
-    return float(sum(there[machine] < off.get(machine, np.inf) <= at_s for machine, at_s in added.items()))
+    registered_s = {machine: max(joined.get(machine, -1.0), returned.get(machine, -1.0)) for machine in added}
+    return float(sum(registered_s[machine] < off.get(machine, np.inf) <= at_s for machine, at_s in added.items()))
 
 
-def drains_unfinished(tables: Tables) -> float:
+def count_unfinished_drains(tables: Tables) -> float:
     """Return the number of unfinished drains, including requested drains that no master has accepted yet."""
-    waiting = tables.durations(None, "pangu.drained", "ordered")
+    waiting = tables.collect_durations(None, "pangu.drained", "ordered")
     return float(tables.count("pangu.drain_started") - tables.count("pangu.drained") + len(waiting or ()))
 
 
 def _find_latest_times(tables: Tables, kind: str, machine: str, /, **values: object) -> dict[str, float]:
     """Return the time of the last fact of ``kind`` for each machine; ``machine`` is the column to group by."""
-    found = rows(tables.columns(kind), **values)
+    found = select_rows(tables.columns(kind), **values)
     return dict(zip(found[machine].tolist(), found["time_s"].tolist(), strict=True)) if found else {}
 
 
 def _find_final_spread(tables: Tables) -> float | None:
-    maximum, minimum = (tables.last(_BALANCE, column) for column in ("maximum", "minimum"))
+    maximum, minimum = (tables.find_last(_BALANCE, column) for column in ("maximum", "minimum"))
     return None if maximum is None or minimum is None else maximum - minimum
 
 
@@ -260,7 +262,7 @@ METRICS: tuple[Metric, ...] = (
         "Chunks and stripes that have more replicas or pieces in one failure domain than the spread rule allows, at the "
         "end of the run (pangu.misplaced: last chunks). Without a spread rule: the repaired ones that break the "
         "placement policy's own rule, and absent if there are none.",
-        lambda tables: tables.last("pangu.misplaced", "chunks"),
+        lambda tables: tables.find_last("pangu.misplaced", "chunks"),
         label="chunks misplaced at the end",
         category="total",
         better="lower",
@@ -358,7 +360,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Servers whose addition was requested (operations.requested) and had not registered when the run ended: neither "
         "pangu.joined nor pangu.server_returned since their machine was off.",
-        servers_joining,
+        count_joining_servers,
         label="chunk servers still joining",
         category="level",
         better="lower",
@@ -390,7 +392,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of pangu.drain_started facts less pangu.drained facts: drains that were running, blocked or cancelled at "
         "the end of the run. Requested drains that no master had accepted count too (run.unfinished).",
-        drains_unfinished,
+        count_unfinished_drains,
         label="unfinished chunk server drains",
         category="level",
         better="lower",
@@ -410,7 +412,7 @@ METRICS: tuple[Metric, ...] = (
             "ratio",
             f"{what} over the live chunk servers in service, in the last sample ({_BALANCE}: {column}). Disk use is "
             "the bytes taken on a server's disks over their capacity.",
-            partial(Tables.last, kind=_BALANCE, column=column),
+            partial(Tables.find_last, kind=_BALANCE, column=column),
             label=label,
             category="share",
         )
@@ -426,7 +428,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Bytes on the fullest working disk of the live chunk servers in service over its capacity, at the end of the run "
         "(pangu.fullest_disk).",
-        partial(Tables.last, kind="pangu.fullest_disk", column="used"),
+        partial(Tables.find_last, kind="pangu.fullest_disk", column="used"),
         label="fullest disk at the end",
         category="share",
         better="lower",

@@ -31,7 +31,7 @@ LEADERSHIP = Leadership(
 def list_periods(tables: Tables) -> Iterator[Period]:
     """Yield the periods of each state in order of time."""
     yield from LEADERSHIP.list_periods(tables)
-    dead_s = tables.column(ServerDead.kind, "time_s")
+    dead_s = tables.read_column(ServerDead.kind, "time_s")
     states = (
         ("chunks degraded", Effect.AT_RISK, recovery.find_risk_periods_s(tables)),
         ("server declared dead", Effect.DETECTION, np.column_stack([dead_s, dead_s])),

@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.intervals import merge_intervals
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables, rows
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables, select_rows
 from feitian_sim.pangu.facts.core import (
     REPAIR,
     AtRisk,
@@ -28,8 +28,8 @@ DETECTIONS = (ServerDead.kind, "pangu.replicas_lost", "pangu.corruption_found", 
 
 def find_positive_s(tables: Tables, kind: str, since: str, count: str) -> Column:
     """Return the periods in which the column ``count`` of a series is above 0. A value holds from its ``since`` on."""
-    times_s = np.append(tables.column(kind, since), np.inf)
-    is_positive = np.r_[False, tables.column(kind, count) > 0, False]
+    times_s = np.append(tables.read_column(kind, since), np.inf)
+    is_positive = np.r_[False, tables.read_column(kind, count) > 0, False]
     periods_s: Column = times_s[np.diff(is_positive)].reshape(-1, 2)
     return periods_s
 
@@ -43,8 +43,8 @@ def list_detections_s(tables: Tables, kinds: tuple[str, ...] = DETECTIONS) -> Co
     """Return the ascending times at which a master detected a loss. The death of an empty server is none."""
     parts = []
     for kind in kinds:
-        times_s = tables.column(kind, "time_s")
-        parts.append(times_s[tables.column(kind, "replicas") > 0] if kind == ServerDead.kind else times_s)
+        times_s = tables.read_column(kind, "time_s")
+        parts.append(times_s[tables.read_column(kind, "replicas") > 0] if kind == ServerDead.kind else times_s)
     return np.sort(np.concatenate(parts))
 
 
@@ -56,8 +56,8 @@ def _find_next_s(times_s: Column, from_s: Column) -> Column:
 
 def has_only_losses(tables: Tables) -> bool:
     """Return whether the run ends with lost chunks, and no others below full redundancy. A master may wait for them."""
-    lost = tables.last(Survival.kind, "lost")
-    return bool(lost) and lost == tables.last(Survival.kind, "under_replicated")
+    lost = tables.find_last(Survival.kind, "lost")
+    return bool(lost) and lost == tables.find_last(Survival.kind, "under_replicated")
 
 
 def find_repair_periods_s(tables: Tables) -> Column:
@@ -67,17 +67,17 @@ def find_repair_periods_s(tables: Tables) -> Column:
 
 def find_copy_periods_s(tables: Tables) -> Column:
     """Return the periods of repair without the times in which all repairs wait for ``pangu.repair.delay``."""
-    return _find_periods_s(tables, delay_s=tables.last(RepairConditions.kind, "delay_s") or 0.0)
+    return _find_periods_s(tables, delay_s=tables.find_last(RepairConditions.kind, "delay_s") or 0.0)
 
 
 def find_delay_periods_s(tables: Tables) -> Column:
     """Return the periods in which all known repairs wait for ``pangu.repair.delay``, also if their server returns."""
-    delay_s = tables.last(RepairConditions.kind, "delay_s")
+    delay_s = tables.find_last(RepairConditions.kind, "delay_s")
     if not delay_s:
         return np.zeros((0, 2))
     waits = find_repair_periods_s(tables).tolist()
     for dead in iterate_facts(tables, ServerDead.kind):
-        returns_s = rows(tables.columns(ServerReturned.kind), server=dead.server).get("time_s", np.zeros(0))
+        returns_s = select_rows(tables.columns(ServerReturned.kind), server=dead.server).get("time_s", np.zeros(0))
         end_s = min(dead.time_s + delay_s, _find_next_s(returns_s, np.array([dead.time_s]))[0])
         if dead.replicas:
             waits.append([dead.time_s, end_s if end_s <= tables.duration_s else np.inf])
@@ -91,9 +91,11 @@ def _find_periods_s(tables: Tables, delay_s: float) -> Column:
 
     A new master queues the repairs again. Its election does not interrupt a period in which data stays at risk.
     """
-    due_s = np.minimum(tables.column(Repair.kind, "queued_s") + delay_s, tables.column(Repair.kind, "started_s"))
-    ended_s = tables.column(Repair.kind, "time_s")
-    unfinished = tables.durations(None, Repair.kind)
+    due_s = np.minimum(
+        tables.read_column(Repair.kind, "queued_s") + delay_s, tables.read_column(Repair.kind, "started_s")
+    )
+    ended_s = tables.read_column(Repair.kind, "time_s")
+    unfinished = tables.collect_durations(None, Repair.kind)
     if unfinished is not None and unfinished.open.max() >= delay_s and not has_only_losses(tables):
         due_s = np.append(due_s, tables.duration_s - unfinished.open.max() + delay_s)
         ended_s = np.append(ended_s, np.inf)
@@ -105,7 +107,7 @@ def _find_periods_s(tables: Tables, delay_s: float) -> Column:
     idle_since_s = np.r_[-np.inf, ended_s[:-1]]
     risks_s = find_risk_periods_s(tables)
     at_risk_since_s = np.append(risks_s[:, 0], np.inf)[np.searchsorted(risks_s[:, 1], due_s)]
-    has_failover = _find_next_s(tables.column(MasterReady.kind, "time_s"), idle_since_s) <= due_s
+    has_failover = _find_next_s(tables.read_column(MasterReady.kind, "time_s"), idle_since_s) <= due_s
     is_first = (due_s > idle_since_s) & ~(has_failover & (at_risk_since_s < idle_since_s))
     detected_s = _find_next_s(list_detections_s(tables), np.maximum(at_risk_since_s, idle_since_s))
     starts_s = np.minimum(detected_s + delay_s, due_s)[is_first]
@@ -127,18 +129,18 @@ def _intersect(first_s: Column, second_s: Column) -> Column:
     return overlaps_s
 
 
-def time_at_risk_s(tables: Tables) -> float:
+def measure_time_at_risk_s(tables: Tables) -> float:
     """Return the seconds during which any chunk was under-replicated; a lower bound if one still is."""
     risks_s = find_risk_periods_s(tables)
     total_s = _sum_periods_s(risks_s, tables)
     return AtLeast(total_s) if _is_unfinished(risks_s) else total_s
 
 
-def critical_group_s(tables: Tables) -> float:
+def measure_critical_group_s(tables: Tables) -> float:
     """Return the integral over time of the groups that one more loss can destroy; a lower bound if some are left."""
-    spans_s = np.diff(tables.column(AtRisk.kind, "since_s"), append=tables.duration_s)
-    total_s = float(np.sum(spans_s * tables.column(AtRisk.kind, "critical_groups")))
-    return AtLeast(total_s) if tables.last(AtRisk.kind, "critical_groups") else total_s
+    spans_s = np.diff(tables.read_column(AtRisk.kind, "since_s"), append=tables.duration_s)
+    total_s = float(np.sum(spans_s * tables.read_column(AtRisk.kind, "critical_groups")))
+    return AtLeast(total_s) if tables.find_last(AtRisk.kind, "critical_groups") else total_s
 
 
 def measure_restore_s(tables: Tables) -> float | None:
@@ -158,7 +160,7 @@ def repair_bytes_per_s(tables: Tables) -> float | None:
     periods_s = find_copy_periods_s(tables)
     copied_bytes = tables.total(Repair.kind, "size_bytes")
     if _is_unfinished(periods_s):
-        samples = rows(tables.columns("hardware.transferred"), purpose=REPAIR)
+        samples = select_rows(tables.columns("hardware.transferred"), purpose=REPAIR)
         copied_bytes = float(np.max(samples.get("bytes", 0), initial=copied_bytes))
     span_s = _sum_periods_s(periods_s, tables)
     return copied_bytes / span_s if span_s else None

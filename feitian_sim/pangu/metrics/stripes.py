@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from feitian_sim.kernel.measures.metric import Column, Measured, Metric, Tables, lasted, ratio
+from feitian_sim.kernel.measures.metric import Column, Measured, Metric, Tables, compute_ratio, lasted
 from feitian_sim.kernel.measures.request_bins import request_count, with_bins
-from feitian_sim.pangu.metrics.core import latencies, repair_total
+from feitian_sim.pangu.metrics.core import collect_latencies, repair_total
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
 _CODED = "pangu.stripe_coded"
@@ -21,15 +21,15 @@ def repair_read_bytes(tables: Tables) -> float:
     return repair_total(cloned + tables.total(_REBUILT, "read_bytes"), tables)
 
 
-def _space_ratio(part: str, whole: str) -> Callable[[Tables], Measured]:
-    return lambda tables: ratio(tables.last(_SPACE, part) or 0.0, tables.last(_SPACE, whole) or 0.0)
+def _create_space_ratio_measure(part: str, whole: str) -> Callable[[Tables], Measured]:
+    return lambda tables: compute_ratio(tables.find_last(_SPACE, part) or 0.0, tables.find_last(_SPACE, whole) or 0.0)
 
 
 def _select_degraded_reads(tables: Tables) -> Mapping[str, Column]:
     """Return the degraded reads after the warm-up as weighted rows; the batched model marks them in its histograms."""
     if not tables.count(_BIN):
-        return tables.settled(_DEGRADED)
-    return with_bins(tables).settled("pangu.operation", degraded=True, ok=True)
+        return tables.select_after_warmup(_DEGRADED)
+    return with_bins(tables).select_after_warmup("pangu.operation", degraded=True, ok=True)
 
 
 def _restrict_to_codes(metric: Metric) -> Metric:
@@ -50,7 +50,7 @@ _METRICS: tuple[Metric, ...] = (
         "ratio",
         "Bytes of the sealed chunks of all files over the bytes stored for them at the end (pangu.space): replicas, "
         "parities, and deleted chunks that a stripe still needs. What is missing counts as stored.",
-        _space_ratio("data_bytes", "stored_bytes"),
+        _create_space_ratio_measure("data_bytes", "stored_bytes"),
         label="storage efficiency",
         category="share",
         better="higher",
@@ -60,7 +60,7 @@ _METRICS: tuple[Metric, ...] = (
         "pangu.coded_ratio",
         "ratio",
         "Share of the bytes of the sealed chunks of all files that is in stripes at the end (pangu.space).",
-        _space_ratio("coded_bytes", "data_bytes"),
+        _create_space_ratio_measure("coded_bytes", "data_bytes"),
         label="erasure-coded share of data",
         category="share",
     ),
@@ -79,7 +79,7 @@ _METRICS: tuple[Metric, ...] = (
         "pangu.repair_amplification_ratio",
         "",
         "pangu.repair_read_bytes over pangu.repaired_bytes: 1 for replicas, k for a Reed-Solomon code.",
-        lambda tables: ratio(repair_read_bytes(tables), tables.total(_REPAIR, "size_bytes")),
+        lambda tables: compute_ratio(repair_read_bytes(tables), tables.total(_REPAIR, "size_bytes")),
         label="repair read amplification",
         category="level",
         better="lower",
@@ -102,7 +102,7 @@ _METRICS: tuple[Metric, ...] = (
         "timeouts included. One that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
-        lambda tables: latencies(_select_degraded_reads(tables), tables, _DEGRADED),
+        lambda tables: collect_latencies(_select_degraded_reads(tables), tables, _DEGRADED),
         label="degraded read latency",
         category="duration",
         better="lower",

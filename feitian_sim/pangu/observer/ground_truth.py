@@ -22,7 +22,7 @@ from feitian_sim.hardware.facts import (
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedFile, AcknowledgedWrites
-from feitian_sim.pangu.content.extents import Extent, total_bytes
+from feitian_sim.pangu.content.extents import Extent, sum_extent_bytes
 from feitian_sim.pangu.dataset import round_up
 from feitian_sim.pangu.facts.core import (
     AcknowledgedFiles,
@@ -116,13 +116,13 @@ class GroundTruth:
         """Initialize from a dataset that was just placed, without scanning for its replicas."""
         self._risk.load()
 
-    def intact_replicas(self, state: MasterState) -> Counts:
+    def count_intact_replicas(self, state: MasterState) -> Counts:
         """Return each chunk's number of undamaged, current replicas on servers that serve (:mod:`.risk`)."""
         return self._risk.count.count_replicas(state)
 
-    def shortfall(self) -> Shortfall:
+    def compute_shortfall(self) -> Shortfall:
         """The chunks that are under-replicated on servers that serve (:mod:`.risk`)."""
-        return self._risk.count.shortfall(self.state())
+        return self._risk.count.refresh_shortfall(self.read_state())
 
     # Probes
 
@@ -131,18 +131,18 @@ class GroundTruth:
         facts = self._sim.facts
         core = self._masters.core
         if facts.wants(Redundancy):
-            self._sample_redundancy(self.state())
+            self._sample_redundancy(self.read_state())
         if facts.wants(RepairQueue):
             repair = core.context.repair if core is not None else None
             queued = len(repair.queue.waiting) if repair is not None else 0
             self._sim.emit(RepairQueue(queued, len(repair.slots.running) if repair is not None else 0))
         if core is not None and core.context.settled and facts.wants(Shortage):
-            self._sim.emit(Shortage(self._shortage(core.context), core.context.missing_balance))
+            self._sim.emit(Shortage(self._count_known_missing(core.context), core.context.missing_balance))
         self._context = self._context if core is None else core.context
         if self._context is not None and facts.wants(Balance):
             self._sample_balance(self._context)
 
-    def _shortage(self, context: MasterContext) -> int:
+    def _count_known_missing(self, context: MasterContext) -> int:
         locations, table = context.locations, context.state.chunks
         if self._known_missing is None or self._known_missing[0] is not locations:
             self._known_missing = locations, Shortfall(table, self._replicas)
@@ -172,7 +172,7 @@ class GroundTruth:
         self._sim.emit(FullestDisk.of(disk for machine in machines for disk in machine.disks))
 
     def _sample_redundancy(self, state: MasterState) -> None:
-        shortfall = self._risk.count.shortfall(state)
+        shortfall = self._risk.count.refresh_shortfall(state)
         for level, chunks in enumerate(shortfall.by_level):
             self._sim.emit(Redundancy(level, chunks))
 
@@ -181,40 +181,42 @@ class GroundTruth:
     def account(self) -> None:
         """Publish, at the end of the run, whether all stored chunks and acknowledged writes have survived."""
         if self._sim.facts.wants(Survival):
-            self._sim.emit(self.survival())
+            self._sim.emit(self.measure_survival())
         for broken in self._list_acknowledged_losses() if self._sim.facts.wants(AcknowledgedLoss) else ():
             self._sim.emit(broken)
         if self._sim.facts.wants(AcknowledgedFiles):
             self._sim.emit(self.count_acknowledged_files())
         if self._reports_space and self._sim.facts.wants(Space):
-            self._sim.emit(self.space())
+            self._sim.emit(self.measure_space())
 
-    def space(self) -> Space:
+    def measure_space(self) -> Space:
         """Return the logical size of the files and the raw bytes stored for them.
 
         A missing replica or erasure-coded fragment counts as stored.
         """
-        state = self.state()
+        state = self.read_state()
         table = state.chunks
         lengths = table.lengths.astype(np.int64) * table.are_complete()
-        stored_bytes = int(np.sum(lengths * np.maximum(self.intact_replicas(state), table.count_wanted(self._replicas))))
+        stored_bytes = int(
+            np.sum(lengths * np.maximum(self.count_intact_replicas(state), table.count_wanted(self._replicas)))
+        )
         lengths *= _mask_file_chunks(table)
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
-    def survival(self) -> Survival:
+    def measure_survival(self) -> Survival:
         """Count the lost and the under-replicated chunks; a replica on a server that does not serve is not lost."""
-        state = self.state()
-        shortfall = self._risk.count.shortfall(state)
+        state = self.read_state()
+        shortfall = self._risk.count.refresh_shortfall(state)
         chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_mask_file_chunks(state.chunks).sum())
         lost_open = self._count_lost_open_chunks(state.chunks)
         if not shortfall.unreadable:
             return Survival(chunks + lost_open, lost_open, lost_open + shortfall.under_replicated)
-        found = self.intact_replicas(state).copy()
+        replica_counts = self.count_intact_replicas(state).copy()
         for server, replicas in self._local_replicas.items():
             if not self._risk.is_serving(server):
-                ServerShare(replicas).refresh(found, state, [], counts=True)
+                ServerShare(replicas).refresh(replica_counts, state, [], counts=True)
         everywhere = Shortfall(state.chunks, self._replicas)
-        everywhere.update(found, [])
+        everywhere.update(replica_counts, [])
         return Survival(chunks + lost_open, lost_open + everywhere.unreadable, lost_open + shortfall.under_replicated)
 
     def _count_lost_open_chunks(self, table: ChunkTable) -> int:
@@ -228,10 +230,10 @@ class GroundTruth:
             }
         )
 
-    def state(self) -> MasterState:
+    def read_state(self) -> MasterState:
         """Return the active master's state or, if no master is active, the state a new master would recover."""
         core = self._masters.core
-        return core.context.state if core is not None else self._durable.state()
+        return core.context.state if core is not None else self._durable.recover_state()
 
     def count_acknowledged_files(self) -> AcknowledgedFiles:
         """Count the files whose acknowledged data is missing from the disks or from the durable log."""
@@ -242,7 +244,7 @@ class GroundTruth:
         files = self._acknowledged.files
         if not files:
             return
-        state = self._durable.state()
+        state = self._durable.recover_state()
         masters = " ".join(server.disk.name for server in self._masters.servers), self._masters.core is not None
         for file in files:
             unlogged = _find_unlogged_chunks(state, file)
@@ -261,12 +263,12 @@ class GroundTruth:
         """Publish for checkers where the good replicas of the chunks that faults have damaged are."""
         if not self._damaged:
             return
-        state = self.state()
+        state = self.read_state()
         table = state.chunks
         affected = {chunk: None for hit in self._damaged if table.knows(hit) for chunk in _list_stripe_chunks(table, hit)}
         files = [file for _, made in state.namespace.list_directories() for file in made]
         lines = []
-        for path, chunks in (*files, *state.namespace.dataset_files(affected)):
+        for path, chunks in (*files, *state.namespace.list_dataset_files(affected)):
             for chunk in filter(affected.__contains__, chunks):
                 wanted = int(table.versions[chunk]), int(table.lengths[chunk]) if table.sealed[chunk] else 0
                 good = [
@@ -288,15 +290,15 @@ class GroundTruth:
         promised = {chunk for file in self._acknowledged.files for chunk, extents in file.chunks.items() if extents}
         if chunks.stripes is not None:
             up = {server: replicas for server, replicas in self._local_replicas.items() if replicas.machine.up}
-            for stripe in chunks.stripes.stripes_of(np.flatnonzero(chunks.present & chunks.coded).tolist()):
+            for stripe in chunks.stripes.list_stripes(np.flatnonzero(chunks.present & chunks.coded).tolist()):
                 on_disks = StripeOnDisks(chunks, stripe, up)
-                blocked = context.repair.groups.count_blocked(chunks.stripes.members(stripe)[0])
+                blocked = context.repair.groups.count_blocked(chunks.stripes.list_members(stripe)[0])
                 self._sim.emit(on_disks.as_fact(context.locations, context.view, context.per_machine, blocked))
         for chunk in np.flatnonzero(chunks.present & chunks.sealed & ~chunks.coded).tolist():
             if chunk in chunks.blocks and not chunks.blocks[chunk].servers and chunk not in promised:
                 continue  # a random access file that no client has opened yet: its replicas are made then
             version, length_bytes = int(chunks.versions[chunk]), int(chunks.lengths[chunk])
-            believed = [self._local_replicas[server].machine.name for server in context.locations.servers(chunk)]
+            believed = [self._local_replicas[server].machine.name for server in context.locations.list_servers(chunk)]
             holders = [
                 replicas.machine.name
                 for server, replicas in self._local_replicas.items()
@@ -331,15 +333,17 @@ class GroundTruth:
         self._sim.emit(describe_tree(self._masters.machine.name, context.state, "in the end"))
         for server in context.registered:
             replicas = self._local_replicas[server]
-            held = replicas.store.holdings()[0].tolist()
+            held = replicas.store.list_holdings()[0].tolist()
             coming = [*context.coming_to(server), *context.written_to(server)]
-            orphans = [chunk for chunk in held if server not in context.locations.servers(chunk) and chunk not in coming]
+            orphans = [
+                chunk for chunk in held if server not in context.locations.list_servers(chunk) and chunk not in coming
+            ]
             # Of a chunk without a good replica the master keeps whatever is left. A deletion counts once it is durable.
             orphans = [
                 chunk
                 for chunk in orphans
-                if context.locations.copies(chunk)
-                or not (context.state.chunks.knows(chunk) or self._durable.state().chunks.knows(chunk))
+                if context.locations.count_copies(chunk)
+                or not (context.state.chunks.knows(chunk) or self._durable.recover_state().chunks.knows(chunk))
             ]
             if replicas.machine.up:
                 every_ns = context.config.report_every if all(map(replicas.is_quarantined, orphans)) else 0
@@ -352,17 +356,17 @@ class GroundTruth:
         for replicas in self._local_replicas.values():
             if replicas.machine.up:
                 used_bytes = sum(disk.used_bytes for disk in replicas.machine.disks if not disk.failed)
-                replica_bytes = int(round_up(replicas.store.holdings()[2], replicas.unit_bytes).sum())
+                replica_bytes = int(round_up(replicas.store.list_holdings()[2], replicas.unit_bytes).sum())
                 self._sim.emit(SpaceStatus(replicas.machine.name, used_bytes, replica_bytes))
 
     def _emit_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
         """Publish the replicas of a permanently switched-off machine as dropped."""
         for server, replicas in self._local_replicas.items():
             if replicas.machine.name == fact.machine:
-                self._emit_dropped(server, replicas.store.holdings()[0])
+                self._emit_dropped(server, replicas.store.list_holdings()[0])
 
     def _emit_dropped(self, server: int, chunks: Ints) -> None:
-        state = self.state()
+        state = self.read_state()
         for chunk in chunks.tolist():
             if self._local_replicas[server].store.get(chunk) is None:
                 continue
@@ -398,7 +402,7 @@ class GroundTruth:
                 held = dict.fromkeys(found.extents)
                 if all(extent in held for extent in promised):
                     return True
-        table = self._durable.state().chunks
+        table = self._durable.recover_state().chunks
         if table.stripes is None or not table.is_coded(chunk):
             return False
         stripe, piece = table.stripes.place_of(chunk)
@@ -408,7 +412,7 @@ class GroundTruth:
     def _list_likely_holders(self, chunk: int) -> Iterator[int]:
         core = self._masters.core
         if core is not None:
-            yield from core.context.locations.servers(chunk)
+            yield from core.context.locations.list_servers(chunk)
         yield from self._local_replicas
 
 
@@ -421,9 +425,9 @@ class DurableState:
         # Created lazily: the dataset is loaded after this object is made.
         self._known: MasterState | None = None
 
-    def state(self) -> MasterState:
+    def recover_state(self) -> MasterState:
         """Return the state after applying the committed records that are still on a quorum of disks."""
-        records = self._masters.durable_records()
+        records = self._masters.list_durable_records()
         if self._known is None or len(records) < self._known.records_applied:
             # The first time, or the disks of the log have failed.
             self._known = self._snapshot()
@@ -449,27 +453,27 @@ def _list_stripe_chunks(table: ChunkTable, chunk: int) -> list[int]:
     """Return the chunks of the stripe of a coded chunk; for any other chunk, only itself."""
     if table.stripes is None or not table.knows(chunk) or not table.is_coded(chunk):
         return [chunk]
-    return [member for member in table.stripes.members(table.stripes.place_of(chunk)[0]) if member != NONE]
+    return [member for member in table.stripes.list_members(table.stripes.place_of(chunk)[0]) if member != NONE]
 
 
 def _find_unlogged_chunks(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
     """Return the file's acknowledged chunks that the masters' log lacks; None if it lacks the file."""
     try:
-        chunks = dict.fromkeys(state.namespace.chunks(file.path))
+        chunks = dict.fromkeys(state.namespace.list_chunks(file.path))
     except NamespaceError:
         return None
     # A log chunk that was sealed too short has lost its last records, even if a disk still holds them.
-    table, is_log = state.chunks, state.namespace.kind(file.path) == "log"
+    table, is_log = state.chunks, state.namespace.get_kind(file.path) == "log"
     return [
         chunk
         for chunk, extents in file.chunks.items()
-        if chunk not in chunks or (is_log and table.sealed[chunk] and total_bytes(extents) > table.lengths[chunk])
+        if chunk not in chunks or (is_log and table.sealed[chunk] and sum_extent_bytes(extents) > table.lengths[chunk])
     ]
 
 
 def _find_alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
     """Return the ``alternatives`` field of :class:`ChunkStatus`: servers that could fix the chunk's placement."""
-    view, servers = context.view, context.locations.servers(chunk)
+    view, servers = context.view, context.locations.list_servers(chunk)
     policy = context.get_policy(chunk) if chunk in context.state.chunks.blocks else context.policy
     if not servers or policy.satisfied(view, servers):
         return ""

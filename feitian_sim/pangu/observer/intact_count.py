@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.columns import Column, constant, grow_column
+from feitian_sim.pangu.columns import Column, create_constant, grow_column
 from feitian_sim.pangu.master.chunk_table import Counts
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum, Shortfall
@@ -45,7 +45,7 @@ class IntactCount:
     def load(self, state: MasterState) -> None:
         """Initialize from a dataset that was just placed: all replicas exist, so no counting is needed."""
         self._state = state
-        self._found = constant(self._replicas if state.chunks.stripes is None else 1, state.chunks.count, np.int8)
+        self._found = create_constant(self._replicas if state.chunks.stripes is None else 1, state.chunks.count, np.int8)
         self._shortfall = Shortfall(state.chunks, self._replicas, self._minimum)
         self._shares = {server: ServerShare(replicas) for server, replicas in self._local_replicas.items()}
         for share in self._shares.values():
@@ -58,10 +58,10 @@ class IntactCount:
 
     def count_replicas(self, state: MasterState) -> Counts:
         """Return the current number of good replicas of each chunk; callers must not modify the array."""
-        self.shortfall(state)
+        self.refresh_shortfall(state)
         return self._found[: state.chunks.count]
 
-    def shortfall(self, state: MasterState) -> Shortfall:
+    def refresh_shortfall(self, state: MasterState) -> Shortfall:
         """Refresh the replica counts and return the sealed chunks' missing-replica statistics."""
         table = state.chunks
         if self._shortfall is None or state is not self._state:
@@ -107,7 +107,7 @@ class ServerShare:
     def load(self) -> None:
         """Initialize for a preloaded dataset, whose replicas are all in compact arrays and already counted."""
         self._counts = True
-        self._rows, self._rows_revision = self.replicas.store.rows()[0], self.replicas.store.rows_revision
+        self._rows, self._rows_revision = self.replicas.store.list_dataset_rows()[0], self.replicas.store.rows_revision
 
     @property
     def waits(self) -> bool:
@@ -142,7 +142,7 @@ class ServerShare:
         return [*changed, own] if own else changed
 
     def _has_row_of(self, raised: list[int]) -> bool:
-        rows, _ = self.replicas.store.rows()
+        rows, _ = self.replicas.store.list_dataset_rows()
         if not len(rows) or min(raised) > rows[-1]:
             return False
         return bool(self.replicas.store.find_untouched(np.array(raised, dtype=np.int64))[0].any())
@@ -153,7 +153,7 @@ class ServerShare:
         intact = (
             chunk < state.chunks.count
             and self.replicas.store.is_own(chunk)
-            and self.replicas.is_intact(chunk, state.chunks.version(chunk))
+            and self.replicas.is_intact(chunk, state.chunks.get_version(chunk))
             and state.chunks.counts_on(chunk, self.replicas.machine.index)
         )
         if intact and chunk not in self._own:
@@ -167,7 +167,7 @@ class ServerShare:
         return False
 
     def _find_current_rows(self, state: MasterState) -> Column:
-        chunks, versions = self.replicas.store.rows()
+        chunks, versions = self.replicas.store.list_dataset_rows()
         known = int(np.searchsorted(chunks, chunks.dtype.type(state.chunks.count)))
         chunks, versions = chunks[:known], versions[:known]
         if not state.chunks.raised:

@@ -30,7 +30,7 @@ class Masters:
         """The active master; None when there is none."""
         active = None
         for server in self.servers:
-            if server.term is not None and (active is None or _epoch(server) > _epoch(active)):
+            if server.term is not None and (active is None or _get_epoch(server) > _get_epoch(active)):
                 active = server
         return active
 
@@ -57,7 +57,7 @@ class Masters:
         active = self.active
         return active.machine if active is not None else None
 
-    def durable_records(self) -> Sequence[Record]:
+    def list_durable_records(self) -> Sequence[Record]:
         """Return the committed records still on a quorum of the masters' disks, which a new master would recover.
 
         A record is committed once a quorum has stored it durably, so the longest log that any master has applied contains
@@ -69,7 +69,7 @@ class Masters:
             logs += [log for server in self.servers if (log := server.earlier_records) is not None]
         if not logs:
             return ()
-        longest = max(logs, key=_length)
+        longest = max(logs, key=_get_length)
         sound = [number for number, server in enumerate(self.servers) if not server.disk.failed]
         return longest.records if self._quorums.can_elect(sound, tuple(range(len(self.servers)))) else ()
 
@@ -81,20 +81,20 @@ class Masters:
 
     # For elided heartbeats and reports
 
-    def epoch(self) -> int:
+    def get_epoch(self) -> int:
         """The epoch of the active master; 0 when there is none."""
         term = self.term
         return term.epoch if term is not None else 0
 
-    def zone_latency_ns(self, machine: Machine) -> int:
+    def get_zone_latency_ns(self, machine: Machine) -> int:
         """The latency between the zones of a machine and of the active master; 0 when there is none."""
         active = self.active
-        return active.zone_latency_ns(machine) if active is not None else 0
+        return active.get_zone_latency_ns(machine) if active is not None else 0
 
     def serves_at(self, address: str, epoch: int) -> bool:
         """Whether the active master has this address and this epoch."""
         active = self.active
-        return active is not None and _epoch(active) == epoch and active.process.address == address
+        return active is not None and _get_epoch(active) == epoch and active.process.address == address
 
     def knows(self, report: Holdings) -> bool:
         """Whether a report of a registered server would change nothing at the active master."""
@@ -102,9 +102,9 @@ class Masters:
         return core is not None and core.knows(report)
 
 
-def _length(log: MasterLog) -> int:
+def _get_length(log: MasterLog) -> int:
     return log.count
 
 
-def _epoch(server: MasterServer) -> int:
+def _get_epoch(server: MasterServer) -> int:
     return server.term.epoch if server.term is not None else 0

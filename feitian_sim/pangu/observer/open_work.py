@@ -124,15 +124,15 @@ class OpenWork:
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
         if self._masters.recovering_since_ns is not None:
             yield Unfinished(MasterReady.kind, "", "", self._masters.recovering_since_ns, 1)
-        roster = self._truth.state().roster
+        roster = self._truth.read_state().roster
         for server in roster.list_leaving():
-            yield Unfinished(ServerDrained.kind, roster.mode(server), "", roster.since_ns(server), 1)
+            yield Unfinished(ServerDrained.kind, roster.get_mode(server), "", roster.get_mode_since_ns(server), 1)
         core = self._masters.core
         if core is not None and core.context.settled:
             yield from core.list_open_repairs()
             yield from core.list_open_moves()
             return
-        if missing := self._truth.shortfall().missing:
+        if missing := self._truth.compute_shortfall().missing:
             yield Unfinished(Repair.kind, "", "", self._sim.now, missing)
         yield from self._left_moves
 
@@ -143,8 +143,8 @@ class OpenWork:
         """
         if not self._corrupt:
             return
-        state = self._truth.state()
-        good = self._truth.intact_replicas(state)
+        state = self._truth.read_state()
+        good = self._truth.count_intact_replicas(state)
         for chunk, found_ns in self._corrupt.items():
             wanted = 1 if state.chunks.is_coded(chunk) else self._replicas
             missing = wanted - int(good[chunk]) if state.chunks.knows(chunk) else 0

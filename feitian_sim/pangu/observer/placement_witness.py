@@ -58,7 +58,7 @@ class PlacementWitness:
     ) -> None:
         """Publish a decision of a master; see :attr:`.MasterContext.on_placed`."""
         policy = context.stripe_policy if cause == "coding" else context.get_policy(chunk)
-        rule, target = _rule(policy), servers[0]
+        rule, target = _infer_spread_rule(policy), servers[0]
         if cause not in ("repair", "move"):
             for place, target in enumerate(servers):
                 others = [*servers[:place], *servers[place + 1 :]]
@@ -69,7 +69,7 @@ class PlacementWitness:
             self._emit(cause, chunk, target, "", [])
             return
         members = context.list_members(chunk)
-        listed = [(member, server) for member in members for server in context.locations.servers(member)]
+        listed = [(member, server) for member in members for server in context.locations.list_servers(member)]
         if cause == "move":
             listed.remove((chunk, servers[1]))
         clones = [context.repair.slots.running.get(member) for member in members if member != chunk]
@@ -128,7 +128,7 @@ class PlacementWitness:
         core = self._masters.core
         stripes = None if core is None else core.context.stripes
         if stripes is not None and fact.stripe < stripes.table.count:
-            self._emit_disks(stripes.table.members(fact.stripe)[0])
+            self._emit_disks(stripes.table.list_members(fact.stripe)[0])
 
     def _emit_disks(self, chunk: int) -> None:
         """Publish the disks that really hold the pieces of the chunk's stripe, on the servers that the master lists."""
@@ -138,7 +138,7 @@ class PlacementWitness:
         disks = [
             self._machines[server].disks[replica.disk].name
             for member in core.context.list_members(chunk)
-            for server in core.context.locations.servers(member)
+            for server in core.context.locations.list_servers(member)
             if (replica := self._local_replicas[server].store.get(member)) is not None
         ]
         rule = core.context.stripe_policy.rule
@@ -146,6 +146,6 @@ class PlacementWitness:
             self._sim.emit(PiecesOnDisks(chunk, " ".join(disks)))
 
 
-def _rule(policy: PlacementPolicy) -> SpreadRule:
+def _infer_spread_rule(policy: PlacementPolicy) -> SpreadRule:
     """Return the spread rule, or else the policy's own rule about racks. Only its fields are used, not its logic."""
     return policy.rule or SpreadRule(rack=1 if isinstance(policy, DistinctRacksPlacement | PanguPlacement) else None)

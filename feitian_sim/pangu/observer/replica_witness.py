@@ -13,7 +13,7 @@ from functools import partial
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import Ints, LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.facts.trace import (
     BlocksFlushed,
     BlocksHeld,
@@ -23,8 +23,8 @@ from feitian_sim.pangu.facts.trace import (
     RecordChosen,
     ReplicaHeld,
     ReplicasVanished,
-    content_of,
-    values_of,
+    format_block_values,
+    format_content,
 )
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replicated_state import MasterState
@@ -60,9 +60,9 @@ class ReplicaWitness:
         """Publish the contents of every replica at the end of the run."""
         core, facts = self._masters.core, self._sim.facts
         for server, replicas in self._local_replicas.items() if facts.wants(ReplicaHeld) else ():
-            for chunk in replicas.store.holdings()[0].tolist():
+            for chunk in replicas.store.list_holdings()[0].tolist():
                 is_known = core is not None and core.context.state.chunks.knows(chunk)
-                is_listed = core is not None and is_known and server in core.context.locations.servers(chunk)
+                is_listed = core is not None and is_known and server in core.context.locations.list_servers(chunk)
                 self._emit(replicas, chunk, "ended", is_listed)
         if core is not None and facts.wants(BlocksHeld):
             for _, files in core.context.state.namespace.list_directories():
@@ -102,7 +102,7 @@ class ReplicaWitness:
         reported = (replica.version, replica.length_bytes, _is_sound(replicas, chunk, replica), is_listed, has_blocks)
         self._sim.emit(
             ReplicaHeld(
-                replicas.machine.name, chunk, reason, *reported, "" if has_blocks else content_of(replica.extents)
+                replicas.machine.name, chunk, reason, *reported, "" if has_blocks else format_content(replica.extents)
             )
         )
 
@@ -119,7 +119,7 @@ class ReplicaWitness:
 
     def _emit_file(self, state: MasterState, path: str) -> None:
         table, first = state.chunks, 0
-        for chunk in state.namespace.chunks(path):
+        for chunk in state.namespace.list_chunks(path):
             if chunk not in table.blocks:
                 return
             count = int(table.lengths[chunk]) // table.blocks[chunk].block_bytes
@@ -132,13 +132,13 @@ class ReplicaWitness:
                     values = (
                         b"" if block is None else block.extent.value for block in map(replica.blocks.get, range(count))
                     )
-                    self._sim.emit(BlocksHeld(replicas.machine.name, path, first, values_of(values)))
+                    self._sim.emit(BlocksHeld(replicas.machine.name, path, first, format_block_values(values)))
             first += count
 
 
 def _is_sound(replicas: LocalReplicas, chunk: int, replica: Replica) -> bool:
     blocks = () if replica.blocks is None else replica.blocks.items()
-    matches = checksum(replica.extents) == replica.crc and all(
-        checksum((block.extent,)) == block.crc for _, block in blocks
+    matches = compute_checksum(replica.extents) == replica.crc and all(
+        compute_checksum((block.extent,)) == block.crc for _, block in blocks
     )
     return matches and replica.readable and not replicas.is_quarantined(chunk)

@@ -60,13 +60,13 @@ class RiskObserver:
         datacenter.on_change(self._note_machine)
         if self._is_wanted:
             for kind in (MasterReady, MasterStopped):
-                sim.facts.subscribe(kind, lambda _time_ns, _fact: self.before_change())
+                sim.facts.subscribe(kind, lambda _time_ns, _fact: self.evaluate_before_change())
 
     def load(self) -> None:
         """Initialize the replica counts from the preloaded dataset."""
         self.count.load(self._state())
 
-    def before_change(self) -> None:
+    def evaluate_before_change(self) -> None:
         """Evaluate the changes made at an earlier time, if any. Call before each change of the metadata."""
         if self._changed_ns != self._sim.now:
             self.evaluate()
@@ -74,7 +74,7 @@ class RiskObserver:
 
     def note(self, server: int) -> None:
         """Mark ``server`` as changed. Call before its replicas change, and when its process starts or stops."""
-        self.before_change()
+        self.evaluate_before_change()
         self._serving[server] = self._stores[server].served and self._responsive[server]
         self.count.note(server)
 
@@ -97,7 +97,7 @@ class RiskObserver:
         since_ns, self._changed_ns = self._changed_ns, None
         if since_ns is None or not self._is_wanted:
             return
-        shortfall = self.count.shortfall(self._state())
+        shortfall = self.count.refresh_shortfall(self._state())
         by_level = shortfall.by_level
         degraded = sum(by_level[1:])
         self.at_risk = degraded > 0

@@ -34,10 +34,10 @@ class ShortChunkSampling:
         """Publish the number of under-replicated chunks of each server whose number has changed."""
         if not self._sim.facts.wants(ShortChunks):
             return
-        shortfall = self._truth.shortfall()
+        shortfall = self._truth.compute_shortfall()
         is_any_short = shortfall.missing > 0
         for replicas in self._local_replicas:
-            chunks = shortfall.short_among(replicas.store.holdings()[0]) if is_any_short else 0
+            chunks = shortfall.count_degraded(replicas.store.list_holdings()[0]) if is_any_short else 0
             if self._reported.get(replicas.machine.name) != chunks:
                 self._reported[replicas.machine.name] = chunks
                 self._sim.emit(ShortChunks(replicas.machine.name, chunks))

@@ -58,7 +58,7 @@ class Shortfall:
             return 0
         return sum(self._is_missing.item(chunk) == self._replicas for chunk in self._empty)
 
-    def _levels(self) -> list[int]:
+    def _count_replicated_by_level(self) -> list[int]:
         """Return :attr:`by_level` for the chunks that are not coded."""
         levels, empty = self._chunks[:-1], self.empty_without_replica
         levels[0] += empty
@@ -68,7 +68,7 @@ class Shortfall:
     @property
     def by_level(self) -> list[int]:
         """Numbers of chunks that are missing 0, 1, ... replicas."""
-        levels = self._levels()
+        levels = self._count_replicated_by_level()
         if self._stripes is None:
             return levels
         return [sum(both) for both in zip_longest(levels, self._stripes.by_level, fillvalue=0)]
@@ -76,19 +76,21 @@ class Shortfall:
     @property
     def unreadable(self) -> int:
         """The number of file chunks that hold data, and cannot be read or decoded or are below the minimum."""
-        return sum(self._levels()[-self._minimum.replicas :]) + (0 if self._stripes is None else self._stripes.unreadable)
+        return sum(self._count_replicated_by_level()[-self._minimum.replicas :]) + (
+            0 if self._stripes is None else self._stripes.unreadable
+        )
 
     @property
     def has_blocked(self) -> bool:
         """Whether some chunk or stripe has as many replicas or pieces as its data, but fewer than the minimum."""
-        if any(self._levels()[-self._minimum.replicas : -1]):
+        if any(self._count_replicated_by_level()[-self._minimum.replicas : -1]):
             return True
         return self._stripes is not None and self._stripes.has_blocked
 
     @property
     def critical(self) -> int:
         """The number of degraded chunks and stripes that one further loss may destroy."""
-        chunks = sum(self._levels()[max(1, self._replicas - 1) :])
+        chunks = sum(self._count_replicated_by_level()[max(1, self._replicas - 1) :])
         return chunks + (0 if self._stripes is None else self._stripes.critical)
 
     @property
@@ -99,12 +101,14 @@ class Shortfall:
     @property
     def under_replicated(self) -> int:
         """The number of file chunks that are missing a replica, or whose stripe is missing a fragment."""
-        return sum(self._levels()[1:]) + (0 if self._stripes is None else self._stripes.under_replicated)
+        return sum(self._count_replicated_by_level()[1:]) + (
+            0 if self._stripes is None else self._stripes.under_replicated
+        )
 
-    def short_among(self, chunks: Ints) -> int:
+    def count_degraded(self, chunks: Ints) -> int:
         """Count the given chunks that are missing a replica, or whose stripe is missing a fragment."""
         missing = self._is_missing[chunks[chunks < self._known]]
-        pieces = 0 if self._stripes is None else self._stripes.short_among(chunks)
+        pieces = 0 if self._stripes is None else self._stripes.count_degraded(chunks)
         return pieces + int(((missing > 0) & (missing <= self._replicas)).sum())
 
     def update(self, good: Counts, changed: Sequence[Sequence[int] | Ints]) -> None:
@@ -201,22 +205,22 @@ class StripeShortfall:
         """The number of file chunks whose stripe is missing a fragment."""
         return sum(len(self._stripes.find_file_chunks(stripe)) for stripe in self._short)
 
-    def short_among(self, chunks: Ints) -> int:
+    def count_degraded(self, chunks: Ints) -> int:
         """Count the given chunks whose stripe is missing a fragment."""
         if self._members is None:
-            self._members = {chunk for stripe in self._short for chunk in self._stripes.members(stripe)}
+            self._members = {chunk for stripe in self._short for chunk in self._stripes.list_members(stripe)}
         return len(self._members.intersection(chunks.tolist()))
 
     def update(self, good: Counts, changed: Ints) -> None:
         """Re-evaluate the stripes that contain the erasure-coded chunks in ``changed``."""
         stripes, self._members = self._stripes, None
-        for stripe in stripes.stripes_of(changed.tolist()):
+        for stripe in stripes.list_stripes(changed.tolist()):
             self._count(self._short.pop(stripe, (0, False, 0)), -1)
             missing = stripes.find_missing(stripe, good)
-            if missing and self._chunks.knows(stripes.members(stripe)[0]):
+            if missing and self._chunks.knows(stripes.list_members(stripe)[0]):
                 is_blocked = missing.bit_count() > self._max_missing
                 unreadable = stripes.find_file_chunks(stripe) if is_blocked else stripes.list_unreadable(stripe, missing)
-                found = missing.bit_count(), stripes.code.margin(missing) <= 0, len(unreadable)
+                found = missing.bit_count(), stripes.code.compute_margin(missing) <= 0, len(unreadable)
                 self._short[stripe] = found
                 self._count(found, 1)
 

@@ -21,7 +21,7 @@ class StripeOnDisks:
         self._number = number
         self._local_replicas = local_replicas
         self._code = chunks.stripes.code
-        members = list(chunks.stripes.members(number))
+        members = list(chunks.stripes.list_members(number))
         #: By piece: its content on each server that has a good copy.
         self._copies = {
             piece: self._find_good_copies(chunk, int(chunks.versions[chunk]), int(chunks.lengths[chunk]))
@@ -47,7 +47,7 @@ class StripeOnDisks:
 
     def rebuild(self, piece: int) -> Sequence[Extent] | None:
         """Decode fragment ``piece`` from the others and return its contents, or None if too few remain."""
-        reads = self._place.reads(self._code, piece, self.missing)
+        reads = self._place.choose_reads(self._code, piece, self.missing)
         if reads is None:
             return None
         read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
@@ -62,7 +62,7 @@ class StripeOnDisks:
             for server, replicas in self._local_replicas.items()
             if view.alive[server] or any(server in copies for copies in self._copies.values())
         }
-        listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
+        listed = {piece: locations.list_servers(chunks[piece]) for piece in self._copies}
         listed_up = {
             piece: [holder for holder in servers if holder in self._local_replicas] for piece, servers in listed.items()
         }

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
-from feitian_sim.kernel import policy_from
+from feitian_sim.kernel import build_policy
 from feitian_sim.pangu.placement.available_space import AvailableSpacePlacement
 from feitian_sim.pangu.placement.cell import CellPlacement
 from feitian_sim.pangu.placement.copyset import CopysetPlacement
@@ -29,7 +29,14 @@ from feitian_sim.pangu.placement.rendezvous import RendezvousPlacement
 from feitian_sim.pangu.placement.tiered import TieredPlacement
 from feitian_sim.pangu.placement.two_choices import TwoChoicesPlacement
 
-__all__ = ["POLICIES", "PlacementImpossible", "PlacementPolicy", "free_servers", "on_other_domains", "placement_from"]
+__all__ = [
+    "POLICIES",
+    "PlacementImpossible",
+    "PlacementPolicy",
+    "create_placement_policy",
+    "free_servers",
+    "on_other_domains",
+]
 
 POLICIES: Mapping[str, type[PlacementPolicy]] = MappingProxyType(
     {
@@ -49,6 +56,6 @@ POLICIES: Mapping[str, type[PlacementPolicy]] = MappingProxyType(
 )
 
 
-def placement_from(value: str | Mapping[str, Any] | PlacementPolicy) -> PlacementPolicy:
+def create_placement_policy(value: str | Mapping[str, Any] | PlacementPolicy) -> PlacementPolicy:
     """Return the policy for an id, a ``{kind: id, ...options}`` mapping or an instance. Raises ValueError."""
-    return policy_from(value, POLICIES, "placement policy")
+    return build_policy(value, POLICIES, "placement policy")

@@ -83,14 +83,14 @@ def fill_in_blocks(
                     rows[row] = one(filling, size) if one else policy.place(filling, replicas, stream, size_bytes=size)
                     np.add.at(filling.used_bytes, rows[row], size)
                 break
-            taken = _bytes_by_server(filling, drawn, sizes[left])
+            taken = _sum_bytes_by_server(filling, drawn, sizes[left])
             if (taken <= filling.capacity_bytes - filling.used_bytes).all():
                 rows[left] = drawn
                 filling.used_bytes += taken
                 break
             fit = _mask_fitting(filling, drawn, sizes[left])
             rows[left[fit]] = drawn[fit]
-            filling.used_bytes += _bytes_by_server(filling, drawn[fit], sizes[left[fit]])
+            filling.used_bytes += _sum_bytes_by_server(filling, drawn[fit], sizes[left[fit]])
             left = left[~fit]
     return rows
 
@@ -131,17 +131,17 @@ def draw_again_until(propose: Callable[[Ints], Ints], chosen: Ints, fits: Fits) 
     return drawn
 
 
-def apart(domain: npt.NDArray[np.integer]) -> Fits:
+def require_distinct_domains(domain: npt.NDArray[np.integer]) -> Fits:
     """Return a predicate that accepts a server only in a failure domain that its chunk does not use yet."""
-    return lambda servers, chosen: _differs(domain[servers], (domain[column] for column in chosen.T))
+    return lambda servers, chosen: _mask_differing(domain[servers], (domain[column] for column in chosen.T))
 
 
-def not_taken(servers: Ints, chosen: Ints) -> npt.NDArray[np.bool_]:
+def mask_not_taken(servers: Ints, chosen: Ints) -> npt.NDArray[np.bool_]:
     """Return a mask of the ``servers`` that are not already in their row of ``chosen``."""
-    return _differs(servers, chosen.T)
+    return _mask_differing(servers, chosen.T)
 
 
-def _differs(values: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.integer]]) -> npt.NDArray[np.bool_]:
+def _mask_differing(values: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.integer]]) -> npt.NDArray[np.bool_]:
     """Mask of the rows in which ``values`` differs from every column. Column by column, since rows are short."""
     differs = np.ones(len(values), dtype=np.bool_)
     for column in columns:
@@ -154,7 +154,7 @@ def draw_below(stream: Stream, count: int, limit: int | Ints) -> Ints:
     return (stream.uniforms(count) * limit).astype(np.int64)
 
 
-def _bytes_by_server(view: ClusterView, rows: Ints, sizes: Ints) -> Ints:
+def _sum_bytes_by_server(view: ClusterView, rows: Ints, sizes: Ints) -> Ints:
     # Sums of whole bytes below 2**53, so the floats of bincount are exact.
     weights = np.repeat(sizes, rows.shape[1])
     return np.bincount(rows.ravel(), weights=weights, minlength=view.count).astype(np.int64)

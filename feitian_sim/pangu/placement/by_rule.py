@@ -15,7 +15,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel.jit.compiled import allocating, compiled
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Sampling, Servers
-from feitian_sim.pangu.placement.rule import BITS, ILLEGAL, LEVELS, NEVER, SpreadRule, domains
+from feitian_sim.pangu.placement.rule import BITS, ILLEGAL, LEVELS, NEVER, SpreadRule, get_domains
 
 #: Draws for a server before all are scanned.
 _TRIES = 24
@@ -88,7 +88,7 @@ def _run(
     stream: Stream,
 ) -> int:
     """Fill ``rows`` from ``row`` on, after their ``given`` columns; return the first row that has no legal servers."""
-    domain = np.column_stack([domains(view, level) for level in rule.limits]).astype(np.int64)
+    domain = np.column_stack([get_domains(view, level) for level in rule.limits]).astype(np.int64)
     # By level: its limit, its place in a cost, and its domains that have a free server.
     levels = np.array(
         [
@@ -150,7 +150,7 @@ def _fill(
             held[at, level] += change
             holding[level, held[at, level]] += is_free[at, level]
 
-    def cost_of(server: int, row: int, place: int) -> int:
+    def compute_cost(server: int, row: int, place: int) -> int:
         here, cost = held[server, depth - 1], 0
         if here >= slots[server] or capacity[server] - used[server] < (here + 1) * sizes[row]:
             return 2 * NEVER
@@ -187,13 +187,13 @@ def _fill(
                 for _try in range(0 if found else min(_TRIES, len(free) // 4)):
                     server = free[int(draws[drawn] * len(free))]
                     drawn += 1
-                    if cost_of(server, row, place) == bound:
+                    if compute_cost(server, row, place) == bound:
                         other = server
                         break
                 if other < 0 and not found:
                     bound = 2 * NEVER
                     for server in free:
-                        cost = cost_of(server, row, place)
+                        cost = compute_cost(server, row, place)
                         if cost < bound:
                             bound, found = cost, 0
                         if cost == bound:

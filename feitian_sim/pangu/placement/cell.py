@@ -11,7 +11,13 @@ from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, Stream
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.pangu.placement.bulk import apart, draw_fitting, draw_within, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import (
+    draw_fitting,
+    draw_within,
+    mask_not_taken,
+    place_in_blocks,
+    require_distinct_domains,
+)
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.members import Members, can_hold
 from feitian_sim.pangu.placement.policy import (
@@ -22,9 +28,9 @@ from feitian_sim.pangu.placement.policy import (
     RepairChoice,
     Sampling,
     Servers,
-    all_differ,
     distinct,
     free_servers,
+    mask_all_distinct,
     on_other_domains,
 )
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
@@ -67,7 +73,7 @@ class CellPlacement(PlacementPolicy):
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Split the joined servers into fixed groups (cells), round-robin by rack, so that each spans many racks."""
         self._replicas = replicas
-        self._members = Members.at_start(view, replicas, self._spread_rule)
+        self._members = Members.from_initial_view(view, replicas, self._spread_rule)
         joined = np.flatnonzero(self._members.restrict(view).capacity_bytes)
         self._cell, count = self._split(view, joined, stream, max_count=len(joined))
         rule = self._spread_rule
@@ -171,7 +177,7 @@ class CellPlacement(PlacementPolicy):
         """Choose the first replica in any server group (cell) with room, and the rest on its other racks."""
         free = free_servers(view, chosen, exclude, size_bytes)
         if not len(chosen):
-            whole = self._in_whole_cells(view, free)
+            whole = self._select_in_whole_cells(view, free)
             if not len(whole):
                 racks = len(np.unique(view.rack[free]))
                 raise PlacementImpossible(
@@ -207,7 +213,7 @@ class CellPlacement(PlacementPolicy):
         """For each row of servers, return whether they are on different racks of one server group (cell)."""
         cells = self.cells[rows]
         together: Mask = (cells == cells[:, :1]).all(axis=1)
-        return all_differ(view.rack[rows]) & together
+        return mask_all_distinct(view.rack[rows]) & together
 
     def describe_repair(self) -> RepairChoice:
         """Repairs go to any other rack of the cell."""
@@ -230,11 +236,11 @@ class CellPlacement(PlacementPolicy):
     def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         """Draw each chunk's next server, or -1 if none fits. ``chosen``: its servers so far, [chunks, replicas]."""
         if not chosen.shape[1]:
-            whole = self._in_whole_cells(view, free)
-            return draw_fitting(whole, chosen, stream, not_taken) if len(whole) else np.full(len(chosen), -1)
-        return draw_within(free, self.cells, chosen[:, 0], chosen, stream, apart(view.rack))
+            whole = self._select_in_whole_cells(view, free)
+            return draw_fitting(whole, chosen, stream, mask_not_taken) if len(whole) else np.full(len(chosen), -1)
+        return draw_within(free, self.cells, chosen[:, 0], chosen, stream, require_distinct_domains(view.rack))
 
-    def _in_whole_cells(self, view: ClusterView, free: Ints) -> Ints:
+    def _select_in_whole_cells(self, view: ClusterView, free: Ints) -> Ints:
         """Return the servers in ``free`` whose server group (cell) has room on enough racks for all replicas."""
         cell, rack = self.cells[free], view.rack[free]
         has_rack = np.zeros((int(self.cells.max(initial=0)) + 1, int(view.rack.max(initial=0)) + 1), dtype=np.bool_)

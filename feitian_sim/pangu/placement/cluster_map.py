@@ -12,7 +12,7 @@ import numpy as np
 from feitian_sim.pangu.crush.upmaps import MAX_DEVIATION, Constraints, apply_upmaps, balance, list_upmaps
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush_generator import list_constraints
-from feitian_sim.pangu.placement.mixing import Floats, Words, row_hashes
+from feitian_sim.pangu.placement.mixing import Floats, Words, hash_rows
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.placement.rule import SpreadRule
 
@@ -59,14 +59,14 @@ class GroupTable:
     @cached_property
     def by_hash(self) -> tuple[Words, Ints]:
         """The hashes of the rows in ascending order, and the group of each."""
-        hashes = row_hashes(self.rows)
+        hashes = hash_rows(self.rows)
         order = np.argsort(hashes, kind="stable")
         return hashes[order], order
 
     @cached_property
     def by_disk_hash(self) -> tuple[Words, Ints]:
         """As :attr:`by_hash`, for the rows of disks."""
-        hashes = row_hashes(self.disks)
+        hashes = hash_rows(self.disks)
         order = np.argsort(hashes, kind="stable")
         return hashes[order], order
 

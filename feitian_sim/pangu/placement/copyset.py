@@ -40,7 +40,7 @@ class CopysetPlacement(FixedGroupsPlacement):
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Generate the random copysets (fixed sets of servers) from the servers with disks that have joined."""
-        self._members = Members.at_start(view, replicas, self._spread_rule)
+        self._members = Members.from_initial_view(view, replicas, self._spread_rule)
         view = self._members.restrict(view)
         self._table = CopysetTable(view.count, replicas)
         self._open = None

@@ -17,7 +17,7 @@ from feitian_sim.pangu.crush.algorithm import Ints, Mask
 from feitian_sim.pangu.crush.crush_map import DEVICE, Bucket, CrushMap, Operation, Step
 from feitian_sim.pangu.crush.upmaps import Constraints
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.rule import LEVELS, SpreadRule, domains
+from feitian_sim.pangu.placement.rule import LEVELS, SpreadRule, get_domains
 
 ROOT_ID = -1
 #: The type of a bucket that holds a part of a failure domain (:func:`split_domains`).
@@ -87,7 +87,7 @@ def label_disks(view: ClusterView, levels: list[str]) -> dict[str, Ints]:
     """Return the domain of each disk at each of the ``levels``, among which may be that of the disks themselves."""
     server = view.disk_list.server
     return {
-        level: np.arange(len(server)) if level == DEVICE else domains(view, level)[server].astype(np.int64)
+        level: np.arange(len(server)) if level == DEVICE else get_domains(view, level)[server].astype(np.int64)
         for level in levels
     }
 

@@ -9,8 +9,8 @@ A replica's *rank* is its position in the server's fill order. Placement groups 
 precedence over ranks (:func:`..dataset.choose_disks`).
 
 Pieces of one stripe on one server go to distinct disks. The first takes the disk of its rank. Each later one takes that
-of :func:`other_rank`, for the first attempt that gives a disk which the stripe does not use yet. Its own rank would put
-it on the neighboring disk, so that few pairs of disks would share stripes.
+of :func:`compute_retry_rank`, for the first attempt that gives a disk which the stripe does not use yet. Its own rank
+would put it on the neighboring disk, so that few pairs of disks would share stripes.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ import numpy.typing as npt
 
 from feitian_sim.kernel.jit.compiled import inlined
 
-#: Attempts of :func:`other_rank`, after which a piece takes the first disk that its stripe does not use.
+#: Attempts of :func:`compute_retry_rank`, after which a piece takes the first disk that its stripe does not use.
 ATTEMPTS = 64
 #: Written replicas go in turn to the disks whose fill is within this of their server's emptiest. Source: HDFS,
 #: AvailableSpaceVolumeChoosingPolicy, whose threshold of 10 GB is this share of a 2 TB disk.
@@ -34,7 +34,7 @@ _SERVERS_AT_ONCE = 16
 
 
 @inlined
-def position(server: Any, rank: Any, disks: Any) -> Any:
+def compute_position(server: Any, rank: Any, disks: Any) -> Any:
     """Map a server's ``rank``-th replica or fragment to a point in [0, 1) that selects one of its ``disks`` disks.
 
     Takes integers or int64 arrays. The randomness comes from a 32-bit hash whose products stay below 2**63, so numpy,
@@ -51,34 +51,34 @@ def position(server: Any, rank: Any, disks: Any) -> Any:
 
 
 @inlined
-def other_rank(rank: Any, attempt: Any, disks: Any) -> Any:
+def compute_retry_rank(rank: Any, attempt: Any, disks: Any) -> Any:
     """Return the rank that gives a pseudo-random disk to a piece whose stripe has an earlier piece on the server.
 
-    Takes integers or int64 arrays, and can be compiled like :func:`position`. ``attempt`` counts from 0.
+    Takes integers or int64 arrays, and can be compiled like :func:`compute_position`. ``attempt`` counts from 0.
     """
     return ((rank * ATTEMPTS + attempt) % 0x3FFFFFFF + 0x40000000) * disks
 
 
-def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
-    """Return the cumulative capacity fractions of a server's disks, which map a :func:`position` to a disk."""
+def compute_boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
+    """Return the cumulative capacity fractions of a server's disks, which map a :func:`compute_position` to a disk."""
     ends: npt.NDArray[np.float64] = np.cumsum(capacities, dtype=np.int64) / max(1, sum(capacities))
     return ends
 
 
 @lru_cache(8)
-def _first_disks(batch: int, disks: int, rounds: int) -> npt.NDArray[np.int64]:
+def _compute_first_disks(batch: int, disks: int, rounds: int) -> npt.NDArray[np.int64]:
     """The disk at which each pass starts, int64[servers, rounds], for a batch of servers with equal disks."""
     servers = batch * _SERVERS_AT_ONCE + np.arange(_SERVERS_AT_ONCE)[:, np.newaxis]
-    return np.asarray(position(servers, np.arange(rounds) * disks, disks) * disks, dtype=np.int64)
+    return np.asarray(compute_position(servers, np.arange(rounds) * disks, disks) * disks, dtype=np.int64)
 
 
 @cache
-def _passes(disks: int) -> npt.NDArray[np.int64]:
+def _tabulate_pass_orders(disks: int) -> npt.NDArray[np.int64]:
     """The order of the disks in a pass, int64[disks, disks], by the disk at which it starts."""
     return np.add.outer(np.arange(disks), np.arange(disks)) % disks
 
 
-def disks_by_rank(
+def assign_disks_by_rank(
     server: int,
     ranks: npt.NDArray[np.integer],
     capacities: Sequence[int],
@@ -92,10 +92,10 @@ def disks_by_rank(
     rounds = int(ranks.max(initial=0)) // count + 1
     if stripes is None and rounds < len(ranks) and min(capacities, default=0) == max(capacities, default=0) > 0:
         # Equal disks take their turns in order, so only the first disk of each pass has to be computed.
-        firsts = _first_disks(server // _SERVERS_AT_ONCE, count, -(-rounds // 64) * 64)[server % _SERVERS_AT_ONCE]
-        return np.asarray(_passes(count).take(firsts, axis=0).take(ranks), dtype=np.int64)
-    ends = boundaries(capacities)
-    disks = np.asarray(np.searchsorted(ends, position(server, ranks, count), side="right"), dtype=np.int64)
+        firsts = _compute_first_disks(server // _SERVERS_AT_ONCE, count, -(-rounds // 64) * 64)[server % _SERVERS_AT_ONCE]
+        return np.asarray(_tabulate_pass_orders(count).take(firsts, axis=0).take(ranks), dtype=np.int64)
+    ends = compute_boundaries(capacities)
+    disks = np.asarray(np.searchsorted(ends, compute_position(server, ranks, count), side="right"), dtype=np.int64)
     if stripes is None:
         return disks
     order = np.argsort(stripes, kind="stable")
@@ -105,7 +105,7 @@ def disks_by_rank(
         for attempt in range(ATTEMPTS + count):
             if not len(left):
                 break
-            points = position(server, other_rank(ranks[order[left]], attempt, count), count)
+            points = compute_position(server, compute_retry_rank(ranks[order[left]], attempt, count), count)
             disks[order[left]] = np.searchsorted(ends, points, side="right") if attempt < ATTEMPTS else attempt - ATTEMPTS
             before = disks[order[left[:, np.newaxis] - np.arange(1, nth + 1)]]
             left = left[(before == disks[order[left], np.newaxis]).any(axis=1)]

@@ -13,7 +13,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import Floats
 from feitian_sim.pangu.placement.policy import Ints, Mask
-from feitian_sim.pangu.placement.rule import ILLEGAL, LEVELS, SpreadRule, domains
+from feitian_sim.pangu.placement.rule import ILLEGAL, LEVELS, SpreadRule, get_domains
 
 #: How often each place of a set is offered for an exchange.
 _PASSES = 4
@@ -27,7 +27,7 @@ def compute_shares(view: ClusterView, servers: Ints, width: int, rule: SpreadRul
         return None
     levels = [(np.zeros(len(servers), dtype=np.int64), np.array([width])), (servers, rule.slots(view))]
     for level, limit in rule.limits.items():
-        domain = domains(view, level)[servers].astype(np.int64)
+        domain = get_domains(view, level)[servers].astype(np.int64)
         levels.append((domain, np.full(domain.max() + 1, limit)))
     shares = np.zeros(len(servers))
     is_rising = np.ones(len(servers), dtype=np.bool_)
@@ -76,7 +76,7 @@ def _order_by_domain(view: ClusterView, servers: Ints, stream: Stream) -> Ints:
     """Return a random order of ``servers`` in which those of each failure domain are adjacent."""
     keys = []
     for level in reversed(LEVELS):
-        numbers, domain = np.unique(domains(view, level)[servers], return_inverse=True)
+        numbers, domain = np.unique(get_domains(view, level)[servers], return_inverse=True)
         keys.append(stream.permutation(len(numbers))[domain])
     return np.lexsort(keys)
 
@@ -89,7 +89,7 @@ def _choose_remainder(view: ClusterView, places: Ints, width: int, rule: SpreadR
 
     def is_balanced(part: Ints) -> bool:
         for level in rule.limits:
-            domain = domains(view, level)
+            domain = get_domains(view, level)
             totals = np.bincount(domain[places]) * width
             counts = np.bincount(domain[part], minlength=len(totals)) * width
             fewest = totals // len(places) * len(part)

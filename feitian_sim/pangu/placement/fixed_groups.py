@@ -21,7 +21,7 @@ import numpy.typing as npt
 from pydantic import PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_fitting, fill_in_blocks
+from feitian_sim.pangu.placement.bulk import draw_fitting, fill_in_blocks, require_distinct_domains
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.copyset_table import CopysetTable
 from feitian_sim.pangu.placement.mixing import Floats
@@ -65,7 +65,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         """Choose servers from a random copyset; if ``existing`` is given, from a copyset that contains it."""
         servers = self.choose_members(view, replicas, stream, exclude=exclude, existing=existing, size_bytes=size_bytes)
         if len(servers) == replicas:
-            return tuple(self.in_order(np.array(servers)[stream.permutation(replicas)]).tolist())
+            return tuple(self.sort_by_tier(np.array(servers)[stream.permutation(replicas)]).tolist())
         return super().place(
             view, replicas, stream, writer=writer, exclude=exclude, existing=existing, size_bytes=size_bytes
         )
@@ -90,7 +90,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
             with suppress(PlacementImpossible):
                 (members,) = self.draw_sets(view, usable, 1, stream, rule=rule, needed=count)
                 members = members[usable[members]]
-                return list(self.in_order(members[stream.permutation(len(members))])[:count].tolist())
+                return list(self.sort_by_tier(members[stream.permutation(len(members))])[:count].tolist())
             return []
         # An exclusion lasts for one call, so it does not cause a substitute.
         usable = view.usable((), size_bytes)
@@ -115,7 +115,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         """Draw a repair target for each row of ``holders``: from a copyset that contains it, or else on another rack."""
         targets = self.draw_members(view, free, holders, stream)
         rows = np.flatnonzero(targets < 0)
-        targets[rows] = draw_fitting(free, holders[rows], stream, apart(view.rack))
+        targets[rows] = draw_fitting(free, holders[rows], stream, require_distinct_domains(view.rack))
         return targets
 
     def describe_repair(self) -> RepairChoice:
@@ -209,7 +209,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
                 assert server is not None
                 members.append(server)
             if len(members) == sets.shape[1]:
-                sets[place] = self.in_order(np.array(members))
+                sets[place] = self.sort_by_tier(np.array(members))
                 is_open[place] = True
         self._open = in_service.tobytes(), sets[is_open], table.weights[originals[is_open]]
         return self._open[1:]
@@ -249,7 +249,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         sets, weights = self._list_open(view)
         return sets, weights / math.fsum(weights)
 
-    def in_order(self, members: Ints) -> Ints:
+    def sort_by_tier(self, members: Ints) -> Ints:
         """Return a copyset's servers in replica order: the first is the chunk's primary."""
         return members
 

@@ -12,9 +12,9 @@ import numpy as np
 
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable
 from feitian_sim.pangu.placement.listed_map import ListedMap
-from feitian_sim.pangu.placement.mixing import hash_pairs, row_hashes
+from feitian_sim.pangu.placement.mixing import hash_pairs, hash_rows
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
-from feitian_sim.pangu.placement.rule import ILLEGAL, domains
+from feitian_sim.pangu.placement.rule import ILLEGAL, get_domains
 
 #: The group of a chunk or stripe that belongs to none.
 NO_GROUP = -1
@@ -164,7 +164,7 @@ class GroupMap:
         is_open = ~is_same.any(axis=2)[:, :, np.newaxis] & (~is_same.any(axis=1) & (wanted >= 0))[:, np.newaxis, :]
         scores = 1 + np.eye(width, dtype=np.int8) + np.int8(2) * (disks < 0)[:, :, np.newaxis]
         for level in self._rule.limits:
-            domain = np.append(domains(self._view, level), -1)[self.server_of]
+            domain = np.append(get_domains(self._view, level), -1)[self.server_of]
             scores += np.int8(4) * (domain[disks][:, :, np.newaxis] == domain[wanted][:, np.newaxis, :])
         scores *= is_open
         targets = np.full_like(disks, -1)
@@ -183,7 +183,7 @@ def _match(table: GroupTable, disks: Servers, numbers: Ints) -> Ints:
     in_turn = numbers % len(order) if table.slots is None else table.slots[numbers % len(table.slots)]
     groups: Ints = in_turn.astype(np.int64)
     others = np.flatnonzero((table.disks[groups] != disks).any(axis=1))
-    wanted = row_hashes(disks[others])
+    wanted = hash_rows(disks[others])
     start = np.searchsorted(hashes, wanted)
     last = len(order) - 1
     counts = (hashes[np.minimum(start, last)] == wanted).astype(np.int64)

@@ -20,7 +20,7 @@ from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.listed_map import ListedMap
-from feitian_sim.pangu.placement.mixing import hash_pairs, row_hashes, straws
+from feitian_sim.pangu.placement.mixing import compute_straws, hash_pairs, hash_rows
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
     Ints,
@@ -211,7 +211,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         if rows.shape[1] != cluster.shape.width:
             return np.full(rows.shape, -1, dtype=np.int32)
         table = cluster.find_table(view.usable()).by_slot
-        (hashes, order), wanted = table.by_hash, row_hashes(rows)
+        (hashes, order), wanted = table.by_hash, hash_rows(rows)
         # Searching in order is several times faster in a large table.
         start, end, ascending = *np.empty((2, len(rows)), dtype=np.int64), np.argsort(wanted)
         start[ascending], end[ascending] = (
@@ -231,7 +231,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     def _choose_by_hash(self, cluster: ClusterMap, group: int, servers: Ints) -> int:
         """Return the server that stands in for one of a group's own, which is full or excluded."""
         hashes = hash_pairs(hash_pairs(self._seed, np.array([group])), servers)
-        return int(servers[np.argmax(straws(hashes, cluster.weight[servers]))])
+        return int(servers[np.argmax(compute_straws(hashes, cluster.weight[servers]))])
 
     def _group_of(
         self, cluster: ClusterMap, view: ClusterView, existing: Sequence[int], stream: Stream

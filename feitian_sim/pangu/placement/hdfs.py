@@ -10,7 +10,7 @@ import numpy.typing as npt
 from pydantic import PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import draw_fitting, draw_within, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import draw_fitting, draw_within, mask_not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     Ints,
@@ -19,9 +19,9 @@ from feitian_sim.pangu.placement.policy import (
     RepairChoice,
     Sampling,
     Servers,
-    all_differ,
     distinct,
     free_servers,
+    mask_all_distinct,
 )
 from feitian_sim.pangu.placement.rule import SpreadRule
 
@@ -128,7 +128,7 @@ class HdfsPlacement(PlacementPolicy):
         rows = np.flatnonzero(is_near)
         is_second = stream.uniforms(len(rows)) * spare[rows].sum(axis=1) >= spare[rows, 0]
         sources = holders[rows, is_second.astype(np.int64)]
-        targets[rows] = draw_within(free, view.rack, sources, holders[rows], stream, not_taken)
+        targets[rows] = draw_within(free, view.rack, sources, holders[rows], stream, mask_not_taken)
         return targets
 
     def describe_repair(self) -> RepairChoice:
@@ -183,15 +183,15 @@ class HdfsPlacement(PlacementPolicy):
         else:
             limit = min(width - 1, _compute_rack_limit(max(self._width, width), _count_open_racks(view)))
             is_spread = (earlier < max(1, limit)).all(axis=1)
-        is_satisfied: Mask = all_differ(rows) & is_spread
+        is_satisfied: Mask = mask_all_distinct(rows) & is_spread
         return is_satisfied
 
     def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         if not chosen.shape[1]:
-            return draw_fitting(free, chosen, stream, not_taken)
+            return draw_fitting(free, chosen, stream, mask_not_taken)
         if self._places_stripes or chosen.shape[1] != 2:
             return self._draw(view, free, chosen, stream, is_repair=False)
-        drawn = draw_within(free, view.rack, chosen[:, 1], chosen, stream, not_taken)
+        drawn = draw_within(free, view.rack, chosen[:, 1], chosen, stream, mask_not_taken)
         # With one server in each rack, no row finds its third server that way.
         failed = np.flatnonzero(drawn < 0)
         drawn[failed] = self._draw_exactly(view, free, chosen[failed], stream, is_repair=False)
@@ -207,7 +207,7 @@ class HdfsPlacement(PlacementPolicy):
 
         def fits(servers: Ints, beside: Ints) -> Mask:
             costs = self._rate_racks(view, beside, view.rack[servers, np.newaxis], is_repair=is_repair)
-            is_best: Mask = not_taken(servers, beside) & (costs[:, 0] == 0)
+            is_best: Mask = mask_not_taken(servers, beside) & (costs[:, 0] == 0)
             return is_best
 
         drawn = draw_fitting(free, chosen, stream, fits)

@@ -16,7 +16,7 @@ import numpy as np
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import draw_below
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.leveling import within
+from feitian_sim.pangu.placement.leveling import mask_within_limits
 from feitian_sim.pangu.placement.mixing import Floats, hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, obeying
 
@@ -65,8 +65,8 @@ def match_fill(policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes:
         kept = kept[obeying(policy, view, moved[kept])] if len(kept) else kept
         # Random order, so that the first files do not get all the moves.
         kept = kept[stream.permutation(len(kept))]
-        kept = kept[within(source[kept], size[kept], excess)]
-        kept = kept[within(target[kept], size[kept], -excess)]
+        kept = kept[mask_within_limits(source[kept], size[kept], excess)]
+        kept = kept[mask_within_limits(target[kept], size[kept], -excess)]
         rows[row[kept], place[kept]] = target[kept]
         surplus += np.bincount(target[kept], size[kept], view.count) - np.bincount(source[kept], size[kept], view.count)
         if len(kept) > len(row) // _FEWEST_TRIES:
@@ -102,7 +102,7 @@ def keep_fullest(stated: Floats, capacity: Floats | Ints, server: Ints, totals: 
     return used
 
 
-def disk_targets(view: ClusterView, disks: Servers, sizes: Floats) -> Floats:
+def compute_disk_targets(view: ClusterView, disks: Servers, sizes: Floats) -> Floats:
     """Divide what ``disks``, int32[n, width], put on each server among its disks, by their stated fills.
 
     ``sizes``: of one piece of each row. The result has the same unit.
@@ -145,7 +145,7 @@ def weigh_groups_by_fill(policy: PlacementPolicy, view: ClusterView) -> tuple[Se
         return None
     if not (stated := listed.initial_bytes * view.alive[listed.server]).any():
         return None
-    return groups, fit_groups(groups, disk_targets(view, groups, fit_groups(groups, stated)))
+    return groups, fit_groups(groups, compute_disk_targets(view, groups, fit_groups(groups, stated)))
 
 
 def deal_to_groups(groups: Servers, shares: Floats, sizes: Ints) -> Servers:

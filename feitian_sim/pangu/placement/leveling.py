@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.pangu.placement.mixing import Floats, hash_pairs, uniforms
+from feitian_sim.pangu.placement.mixing import Floats, convert_to_uniforms, hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 
 #: Rounds after which leveling ends; those in a row without a move after which it does; and those before every other
@@ -14,7 +14,7 @@ _ROUNDS, _IDLE_ROUNDS, _SORTED_ROUNDS = 60, 4, 4
 _SPARE_SAMPLES = 8
 
 
-def level(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: Ints) -> None:
+def level_disks(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: Ints) -> None:
     """Change ``disks``, int32[n, width], in place until all open disks miss their ``targets`` by about the same.
 
     That is within one piece, unless the moves are not allowed: a row's disks stay distinct, and a piece stays in its
@@ -29,7 +29,7 @@ def level(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: 
         if np.ptp(surplus[opened]) <= unit or idle == _IDLE_ROUNDS:
             return
         key = hash_pairs(np.array([number]), np.array([0]))
-        noise = uniforms(hash_pairs(key, ~opened))
+        noise = convert_to_uniforms(hash_pairs(key, ~opened))
         is_random = number >= _SORTED_ROUNDS and number % 2
         order = opened[np.lexsort((noise if is_random else surplus[opened] + noise * unit / 2, scope[opened]))]
         first, after = (np.searchsorted(scope[order], scope[order], side=side) for side in ("left", "right"))
@@ -40,20 +40,20 @@ def level(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: 
         if not quota.any():
             continue
         count = min(2 * disks.size, int(3 * quota.max() / unit + _SPARE_SAMPLES) * len(opened))
-        pieces = (uniforms(hash_pairs(key, np.arange(count))) * disks.size).astype(np.int64)
+        pieces = (convert_to_uniforms(hash_pairs(key, np.arange(count))) * disks.size).astype(np.int64)
         pieces = pieces[quota[disks.take(pieces)] > 0]
         row, place = np.divmod(pieces[np.sort(np.unique(pieces // width, return_index=True)[1])], width)
         source = disks[row, place]
         target = partner[source]
         kept = np.flatnonzero((disks[row] != target[:, np.newaxis]).all(axis=1))
-        kept = kept[within(source[kept], sizes[row[kept]], quota)]
+        kept = kept[mask_within_limits(source[kept], sizes[row[kept]], quota)]
         disks[row[kept], place[kept]] = target[kept]
         for ends, sign in ((source, -1), (target, 1)):
             surplus += sign * np.bincount(ends[kept], sizes[row[kept]], len(targets))
         idle *= not len(kept)
 
 
-def within(holders: Ints | Servers, sizes: Ints | Floats, limits: Floats) -> Mask:
+def mask_within_limits(holders: Ints | Servers, sizes: Ints | Floats, limits: Floats) -> Mask:
     """Mask of the first moves of each server or disk whose sizes add up to its limit, rounded to whole moves."""
     order = np.argsort(holders, kind="stable")
     ordered, before = holders[order], np.cumsum(sizes[order]) - sizes[order]

@@ -9,7 +9,7 @@ import numpy as np
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.config.listed_groups import ListedGroups
 from feitian_sim.pangu.placement.cluster_map import Base, ClusterMap
-from feitian_sim.pangu.placement.policy import Ints, Mask, Servers, all_differ
+from feitian_sim.pangu.placement.policy import Ints, Mask, Servers, mask_all_distinct
 
 
 class ListedMap(ClusterMap):
@@ -79,7 +79,7 @@ class ListedMap(ClusterMap):
             for replaced in np.roll(np.arange(self.shape.width), -place):
                 moved = disks[left]
                 moved[:, replaced] = targets[left]
-                is_legal = all_differ(moved) & self.constraints.hold(moved)
+                is_legal = mask_all_distinct(moved) & self.constraints.hold(moved)
                 disks[left[is_legal]] = moved[is_legal]
                 left = left[~is_legal]
         return self.create_base(members, disks, disks)

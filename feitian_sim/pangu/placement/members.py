@@ -20,7 +20,7 @@ class Members:
     waiting: set[int] = field(default_factory=set)
 
     @classmethod
-    def at_start(cls, view: ClusterView, width: int, rule: SpreadRule | None = None) -> Members:
+    def from_initial_view(cls, view: ClusterView, width: int, rule: SpreadRule | None = None) -> Members:
         """Return the members for ``prepare``. Later servers count at once if no group can be formed without them."""
         has_disks = view.capacity_bytes > 0
         joined = has_disks & ~view.joins_later

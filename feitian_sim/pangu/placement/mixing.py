@@ -29,7 +29,7 @@ def hash_pairs(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.intege
     return word
 
 
-def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
+def hash_rows(rows: npt.NDArray[np.integer]) -> Words:
     """Return a 64-bit hash of each row of a table. The order of the columns matters."""
     hashes = np.zeros(len(rows), dtype=np.uint64)
     for column in rows.T:
@@ -37,7 +37,7 @@ def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
     return hashes
 
 
-def straws(hashes: Words, weights: Floats) -> Floats:
+def compute_straws(hashes: Words, weights: Floats) -> Floats:
     """Convert hashes to scores ("straws"), each of which is highest with a probability proportional to weight.
 
     The score is ``ln(u) / weight`` for u uniform in (0, 1). This is straw2 of CRUSH, and also weighted rendezvous
@@ -46,25 +46,25 @@ def straws(hashes: Words, weights: Floats) -> Floats:
     of 0 gives minus infinity.
     """
     uniform = (hashes >> np.uint64(11)).astype(np.float64) + 0.5
-    some = weights[weights > 0]
-    if not len(some):
+    positive_weights = weights[weights > 0]
+    if not len(positive_weights):
         return np.full(uniform.shape, -np.inf)
-    if (some != some[0]).any():
+    if (positive_weights != positive_weights[0]).any():
         uniform *= 2.0**-53
         np.log(uniform, out=uniform)
         uniform /= np.maximum(weights, 1.0)
-    if len(some) < weights.size:
+    if len(positive_weights) < weights.size:
         uniform[np.broadcast_to(weights <= 0, uniform.shape)] = -np.inf
     return uniform
 
 
-def uniforms(hashes: Words) -> Floats:
+def convert_to_uniforms(hashes: Words) -> Floats:
     """Convert hashes to numbers that are uniform in (0, 1)."""
     return ((hashes >> np.uint64(11)).astype(np.float64) + 0.5) * 2.0**-53
 
 
 class Rankings:
-    """For each key, lists items in the order of their :func:`straws`, without computing a straw for every item.
+    """For each key, lists items in the order of their :func:`compute_straws`, without computing a straw for every item.
 
     The items lie side by side on a line, each as long as its weight; ``ends`` are their cumulative weights, the last at
     least 1. A key has an endless sequence of random points on the line. The order in which they first hit the items has
@@ -84,7 +84,7 @@ class Rankings:
             for level in reversed(range(len(self._drawn))):
                 drawn, at = self._drawn[level], rows[left]
                 drawn[at] += 1
-                uniform = uniforms(hash_pairs(self._keys[at], ~(drawn[at] << 7 | level)))
+                uniform = convert_to_uniforms(hash_pairs(self._keys[at], ~(drawn[at] << 7 | level)))
                 points[left] = uniform * 2.0**level
                 # The lower half has a sequence of its own, which a line of half the length uses too.
                 if not len(left := left[uniform < 0.5]):

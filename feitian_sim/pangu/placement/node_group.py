@@ -11,7 +11,13 @@ from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.pangu.placement.bulk import apart, draw_again_until, draw_fitting, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import (
+    draw_again_until,
+    draw_fitting,
+    mask_not_taken,
+    place_in_blocks,
+    require_distinct_domains,
+)
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.members import Members
 from feitian_sim.pangu.placement.policy import (
@@ -21,9 +27,9 @@ from feitian_sim.pangu.placement.policy import (
     RepairChoice,
     Sampling,
     Servers,
-    all_differ,
     distinct,
     free_servers,
+    mask_all_distinct,
     on_other_domains,
 )
 from feitian_sim.pangu.placement.rule import SpreadRule
@@ -62,7 +68,7 @@ class NodeGroupPlacement(PlacementPolicy):
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Arrange the joined servers in a ring that interleaves the racks, spacing each rack's servers evenly."""
-        self._members = Members.at_start(view, replicas)
+        self._members = Members.from_initial_view(view, replicas)
         joined = np.setdiff1d(np.arange(view.count), sorted(self._members.waiting))
         self._set_ring(view, _interleave_racks(view, joined))
 
@@ -109,7 +115,7 @@ class NodeGroupPlacement(PlacementPolicy):
         if relaxed:
             # Which of the survivors was the first is not known: any window that holds all of them will do.
             beside = np.broadcast_to(np.array(chosen, dtype=np.int64), (len(free), len(chosen)))
-            near = free[self._spans(np.column_stack([beside, free])) <= self.machine_window]
+            near = free[self._compute_spans(np.column_stack([beside, free])) <= self.machine_window]
         else:
             near = free[after <= self.machine_window]
         return int(stream.choice(near)) if len(near) else int(free[np.argmin(after)])
@@ -123,12 +129,12 @@ class NodeGroupPlacement(PlacementPolicy):
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Return whether all ``servers`` are on different racks and within ``machine_window`` ring steps."""
         return distinct(view, servers, view.rack) and bool(
-            self._spans(np.array([servers], dtype=np.int64))[0] <= self.machine_window
+            self._compute_spans(np.array([servers], dtype=np.int64))[0] <= self.machine_window
         )
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
         """For each row of servers, return whether they are on different racks and close enough on the ring."""
-        return all_differ(view.rack[rows]) & (self._spans(rows) <= self.machine_window)
+        return mask_all_distinct(view.rack[rows]) & (self._compute_spans(rows) <= self.machine_window)
 
     def describe_repair(self) -> RepairChoice:
         """Repairs go to any other rack within the window."""
@@ -155,11 +161,11 @@ class NodeGroupPlacement(PlacementPolicy):
 
     def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         if not chosen.shape[1]:
-            return draw_fitting(free, chosen, stream, not_taken)
+            return draw_fitting(free, chosen, stream, mask_not_taken)
         ring, position = self._order()
         usable = np.zeros(view.count, dtype=np.bool_)
         usable[free] = True
-        other_rack = apart(view.rack)
+        other_rack = require_distinct_domains(view.rack)
         window = min(self.machine_window, len(ring) - 1)
         first = position[chosen[:, 0]]
 
@@ -176,7 +182,7 @@ class NodeGroupPlacement(PlacementPolicy):
         steps: Ints = (position[servers] - position[first]) % len(ring)
         return steps
 
-    def _spans(self, rows: Ints) -> Ints:
+    def _compute_spans(self, rows: Ints) -> Ints:
         """Return the length of the shortest arc of the ring that covers each row of servers."""
         ring, position = self._order()
         ordered = np.sort(position[rows], axis=1)

@@ -11,7 +11,7 @@ import numpy.typing as npt
 from pydantic import Field
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_fitting
+from feitian_sim.pangu.placement.bulk import draw_fitting, require_distinct_domains
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.in_turn import place_in_turn
 from feitian_sim.pangu.placement.policy import (
@@ -21,9 +21,9 @@ from feitian_sim.pangu.placement.policy import (
     RepairChoice,
     Sampling,
     Servers,
-    all_differ,
     distinct,
     free_servers,
+    mask_all_distinct,
     on_other_domains,
 )
 from feitian_sim.pangu.placement.rule import SpreadRule
@@ -84,11 +84,11 @@ class PanguPlacement(PlacementPolicy):
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
         """For each row of servers, return whether they are all on different racks and power domains."""
-        return all_differ(view.rack[rows]) & all_differ(view.power_domain[rows])
+        return mask_all_distinct(view.rack[rows]) & mask_all_distinct(view.power_domain[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Draw a repair target for each row: the least full of a few servers on unused racks and power domains."""
-        other_rack, other_domain = apart(view.rack), apart(view.power_domain)
+        other_rack, other_domain = require_distinct_domains(view.rack), require_distinct_domains(view.power_domain)
         # With every power domain in the row already, sharing one is better than failing.
         both = len(np.unique(view.power_domain[free])) > holders.shape[1]
 

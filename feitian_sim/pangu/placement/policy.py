@@ -53,13 +53,13 @@ def _are_full(view: ClusterView, size_bytes: int) -> Mask:
     return is_full
 
 
-def full_servers(view: ClusterView, size_bytes: int) -> tuple[int, int]:
+def count_full_servers(view: ClusterView, size_bytes: int) -> tuple[int, int]:
     """Return how many servers that accept chunks lack ``size_bytes`` free bytes per disk, and how many accept chunks."""
     is_open = view.alive & view.accepting
     return int((is_open & _are_full(view, size_bytes)).sum()), int(is_open.sum())
 
 
-def possible_targets(policy: PlacementPolicy, view: ClusterView, holders: Sequence[int], leaving: int = -1) -> Ints:
+def list_possible_targets(policy: PlacementPolicy, view: ClusterView, holders: Sequence[int], leaving: int = -1) -> Ints:
     """Return the servers that could take one more piece beside ``holders`` if they had room.
 
     A repair may break the policy's rule. A move off the server ``leaving``, one of ``holders``, must keep it if it holds.
@@ -84,9 +84,9 @@ def explain_full(view: ClusterView, targets: Ints, size_bytes: int) -> str:
 def _explain_failure(policy: PlacementPolicy, view: ClusterView, count: int, requested: Mapping[str, Any]) -> str:
     """Return the message for a failed ``place`` if there are enough servers and racks but for full ones, else ""."""
     size_bytes = requested.get("size_bytes", 0)
-    full, servers = full_servers(view, size_bytes)
+    full, servers = count_full_servers(view, size_bytes)
     if len(existing := requested.get("existing", ())):
-        return explain_full(view, possible_targets(policy, view, existing), size_bytes)
+        return explain_full(view, list_possible_targets(policy, view, existing), size_bytes)
     if not full:
         return ""
     # A writer also excludes the servers that have refused it for lack of room.
@@ -175,7 +175,7 @@ class PlacementPolicy(StrictModel):
     @property
     def overridden(self) -> set[str]:
         """The names that a user's classes define, instead of inheriting them from a built-in policy."""
-        names = {name for kind in _user_classes(self) for name in vars(kind)}
+        names = {name for kind in _list_user_classes(self) for name in vars(kind)}
         if type(self).place_many is PlacementPolicy.place_many:
             names.discard("place_many")
         return names
@@ -251,7 +251,7 @@ class PlacementPolicy(StrictModel):
                 self, view, 1, stream, writer=writer, exclude=exclude, existing=beside, size_bytes=size_bytes
             )
             if barred[server]:
-                raise _invalid_result(self, f"gave {view.names[server]}, which pangu.spread forbids: obey `exclude`")
+                raise _create_result_error(self, f"gave {view.names[server]}, which pangu.spread forbids: obey `exclude`")
             return int(server)
 
         return choose
@@ -362,7 +362,7 @@ class PlacementPolicy(StrictModel):
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
         """Apply ``satisfied`` to each row of int64[n, servers], giving bool[n]. Optional; see :func:`obeying`."""
-        return all_differ(rows)
+        return mask_all_distinct(rows)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Draw one repair target from ``free`` for each row of ``holders``, as ``place`` would: int64[n].
@@ -400,7 +400,7 @@ def _is_built_in(kind: type) -> bool:
     return kind.__module__.startswith("feitian_sim.pangu.")
 
 
-def _user_classes(policy: PlacementPolicy) -> Iterator[type]:
+def _list_user_classes(policy: PlacementPolicy) -> Iterator[type]:
     """Yield the classes of a policy that come before its first built-in base."""
     return takewhile(lambda kind: not _is_built_in(kind), type(policy).__mro__)
 
@@ -435,7 +435,7 @@ class DistinctRacksPlacement(PlacementPolicy):
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
         """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])
+        return mask_all_distinct(view.rack[rows])
 
     def describe_repair(self) -> RepairChoice:
         """Repairs go to a rack that the chunk does not use."""
@@ -484,7 +484,7 @@ def distinct(view: ClusterView, servers: Sequence[int], domain: npt.NDArray[np.i
     return len(dict.fromkeys(map(domain.item, servers))) == len(servers)
 
 
-def all_differ(rows: npt.NDArray[np.integer]) -> Mask:
+def mask_all_distinct(rows: npt.NDArray[np.integer]) -> Mask:
     """Return a mask of the rows without duplicate values. Compares column by column, since rows are short."""
     differ = np.ones(len(rows), dtype=np.bool_)
     for place in range(1, rows.shape[1]):
@@ -527,18 +527,20 @@ def place_checked(
         raise
     existing: Sequence[int] = requested.get("existing", ())
     if len(servers) != replicas:
-        raise _invalid_result(
+        raise _create_result_error(
             policy, f"gave {pluralize(len(servers), 'server')} where {replicas} were requested: {servers}"
         )
     if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing) and not _shares_machines(policy):
-        raise _invalid_result(
+        raise _create_result_error(
             policy, f"gave a server twice, or one that has the chunk already: {servers} beside {existing}"
         )
     for server in servers:
         if not 0 <= server < view.count:
-            raise _invalid_result(policy, f"gave {server}, which is no server: there are {view.count}, counted from 0")
+            raise _create_result_error(
+                policy, f"gave {server}, which is no server: there are {view.count}, counted from 0"
+            )
         if not view.alive[server]:
-            raise _invalid_result(policy, f"gave {view.names[server]}, which is dead: choose from view.candidates()")
+            raise _create_result_error(policy, f"gave {view.names[server]}, which is dead: choose from view.candidates()")
     return servers
 
 
@@ -556,20 +558,24 @@ def place_many_checked(
     """
     rows = policy.place_many(view, count, replicas, stream, sizes)
     if rows.shape != (count, replicas):
-        raise _invalid_result(policy, f"gave servers of the shape {rows.shape} where {(count, replicas)} was requested")
+        raise _create_result_error(
+            policy, f"gave servers of the shape {rows.shape} where {(count, replicas)} was requested"
+        )
     if rows.size and (rows.min() < 0 or rows.max() >= view.count):
         outside = rows[(rows < 0) | (rows >= view.count)]
-        raise _invalid_result(policy, f"gave {outside[0]}, which is no server: there are {view.count}, counted from 0")
+        raise _create_result_error(
+            policy, f"gave {outside[0]}, which is no server: there are {view.count}, counted from 0"
+        )
     for place in range(1, 1 if _shares_machines(policy) else replicas):
         # Column by column: numpy is slow along short rows.
         twice = rows[:, 0] == rows[:, place]
         for before in range(1, place):
             twice |= rows[:, before] == rows[:, place]
         if twice.any():
-            raise _invalid_result(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
+            raise _create_result_error(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
     if not view.alive.all() and (dead := ~view.alive[rows]).any():
         name = view.names[int(rows[dead][0])]
-        raise _invalid_result(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
+        raise _create_result_error(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
     return rows
 
 
@@ -577,7 +583,7 @@ def _shares_machines(policy: PlacementPolicy) -> bool:
     return policy.rule is not None and policy.rule.machine > 1
 
 
-def _invalid_result(policy: PlacementPolicy, text: str) -> ScenarioError:
+def _create_result_error(policy: PlacementPolicy, text: str) -> ScenarioError:
     """Build an error for a policy's invalid result, citing the file and line of the policy's method."""
     methods = (vars(type(policy)).get(rule) for rule in _RULES)
     own = next((method for method in methods if method not in (None, PlacementPolicy.place_many)), None)

@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_fitting, place_in_blocks
+from feitian_sim.pangu.placement.bulk import draw_fitting, place_in_blocks, require_distinct_domains
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
@@ -38,7 +38,7 @@ class RackSpreadPlacement(DistinctRacksPlacement):
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
         """Place chunks in bulk, redrawing any server whose rack the chunk already uses."""
-        other_rack = apart(view.rack)
+        other_rack = require_distinct_domains(view.rack)
         return place_in_blocks(
             self,
             view,
@@ -50,4 +50,4 @@ class RackSpreadPlacement(DistinctRacksPlacement):
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Draw a repair target for each row of ``holders``: a random free server on another rack."""
-        return draw_fitting(free, holders, stream, apart(view.rack))
+        return draw_fitting(free, holders, stream, require_distinct_domains(view.rack))

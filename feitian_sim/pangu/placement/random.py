@@ -9,7 +9,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import draw_fitting, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import draw_fitting, mask_not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Sampling, Servers, free_servers
 
@@ -54,9 +54,9 @@ class RandomPlacement(PlacementPolicy):
             replicas,
             stream,
             sizes,
-            lambda _, free, chosen, draws: draw_fitting(free, chosen, draws, not_taken),
+            lambda _, free, chosen, draws: draw_fitting(free, chosen, draws, mask_not_taken),
         )
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Draw a repair target for each row of ``holders``: a random free server that is not in the row."""
-        return draw_fitting(free, holders, stream, not_taken)
+        return draw_fitting(free, holders, stream, mask_not_taken)

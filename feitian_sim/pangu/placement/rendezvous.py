@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
-from feitian_sim.pangu.placement.mixing import Rankings, hash_pairs, straws
+from feitian_sim.pangu.placement.mixing import Rankings, compute_straws, hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.placement.rule import ILLEGAL, NEVER
 
@@ -88,7 +88,7 @@ class RendezvousMap(ClusterMap):
             short = left[counts[left] <= count]
             for rows in (short[first : first + step] for first in range(0, len(short), step)):
                 hashes = hash_pairs(keys[rows][:, np.newaxis], ~np.arange(len(ranked)))
-                lengths = straws(hashes, self.disk_weight[ranked].astype(np.float64))
+                lengths = compute_straws(hashes, self.disk_weight[ranked].astype(np.float64))
                 is_best = self._find_best(view, disks[rows], is_in)[:, ranked]
                 disks[rows, disks[rows].argmin(axis=1)] = ranked[np.where(is_best, lengths, -np.inf).argmax(axis=1)]
 

@@ -27,10 +27,12 @@ BITS = 6
 ILLEGAL, NEVER = 1 << BITS * len(LEVELS), 1 << 60
 
 
-def domains(view: ClusterView, level: str) -> npt.NDArray[np.int32]:
+def get_domains(view: ClusterView, level: str) -> npt.NDArray[np.int32]:
     """Return each server's failure domain at one of :data:`LEVELS`: int32[servers]."""
-    found: npt.NDArray[np.int32] = np.arange(view.count, dtype=np.int32) if level == "machine" else getattr(view, level)
-    return found
+    server_domains: npt.NDArray[np.int32] = (
+        np.arange(view.count, dtype=np.int32) if level == "machine" else getattr(view, level)
+    )
+    return server_domains
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +85,7 @@ class SpreadRule:
         if self.home is not None:
             total += (view.zone[servers] != self.home).sum(axis=0)
         for level, limit in self.limits.items():
-            found = domains(view, level)[servers]
+            found = get_domains(view, level)[servers]
             most: int | Ints = limit
             if level == "machine" and limit > 1:
                 most = np.clip(view.disks[found], 1, limit)
@@ -103,7 +105,7 @@ class SpreadRule:
         if self.home is not None:
             total[:, view.zone != self.home] = ILLEGAL << BITS * len(LEVELS)
         for level, limit in self.limits.items():
-            domain = domains(view, level)
+            domain = get_domains(view, level)
             count = int(domain.max()) + 1
             cells = domain[rows] + count * np.arange(len(rows))[:, np.newaxis]
             held = np.bincount(cells.ravel(), minlength=count * len(rows)).reshape(len(rows), count)
@@ -117,7 +119,7 @@ class SpreadRule:
         """Like :meth:`costs`, for one server beside each row: int64[n]. A holder may be -1; ``home`` is ignored."""
         total = np.zeros(len(rows), dtype=np.int64)
         for level, limit in self.limits.items():
-            domain = np.append(domains(view, level), -1)
+            domain = np.append(get_domains(view, level), -1)
             own, held = domain[servers], np.zeros_like(total)
             for column in rows.T:
                 held += domain[column] == own
@@ -156,7 +158,7 @@ class SpreadRule:
         if self.home is not None:
             room[view.zone != self.home] = 0
         for level, limit in reversed(self.limits.items()):
-            _, first, domain = np.unique(domains(view, level), return_index=True, return_inverse=True)
+            _, first, domain = np.unique(get_domains(view, level), return_index=True, return_inverse=True)
             sums, room = np.bincount(domain, room), np.zeros_like(room)
             room[first] = np.minimum(sums, limit)
         return min(wanted, int(room.sum()))

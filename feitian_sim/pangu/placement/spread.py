@@ -37,15 +37,22 @@ from feitian_sim.pangu.redundancy import Redundancy, Replication
 if TYPE_CHECKING:
     from feitian_sim.pangu.config.cell import PanguConfig
 
-__all__ = ["SpreadRule", "home_policies", "home_rules", "rule_for", "under_rule", "with_spread"]
+__all__ = [
+    "SpreadRule",
+    "build_home_policies",
+    "build_home_rules",
+    "choose_spread_rule",
+    "constrain_policy",
+    "with_spread",
+]
 
 
 def with_spread(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, scheme: Redundancy) -> PlacementPolicy:
-    """Return ``policy`` under the rule in effect for ``scheme`` (:func:`rule_for`), or itself if there is none.
+    """Return ``policy`` under the rule in effect for ``scheme`` (:func:`choose_spread_rule`), or itself if there is none.
 
     Call it before ``prepare``. Raises :class:`ScenarioError` if the policy cannot keep the rule.
     """
-    rule = rule_for(policy, config, view, scheme) if policy.rule is None else None
+    rule = choose_spread_rule(policy, config, view, scheme) if policy.rule is None else None
     policy = policy.for_stripes() if scheme.is_code else policy
     if config.listed_groups is not None and scheme.is_code == config.scheme.is_code:
         policy = policy.with_listed_groups(config.listed_groups)
@@ -55,19 +62,21 @@ def with_spread(policy: PlacementPolicy, config: PanguConfig, view: ClusterView,
         and isinstance(policy, CrushPlacement)
     ):
         policy = policy.with_imported_pools(config.imported_pools)
-    return policy if rule is None else under_rule(policy, rule, is_code=scheme.is_code)
+    return policy if rule is None else constrain_policy(policy, rule, is_code=scheme.is_code)
 
 
-def under_rule(policy: PlacementPolicy, rule: SpreadRule, *, is_code: bool = False) -> PlacementPolicy:
+def constrain_policy(policy: PlacementPolicy, rule: SpreadRule, *, is_code: bool = False) -> PlacementPolicy:
     """Return a copy of ``policy`` that keeps ``rule``. Raises :class:`ScenarioError` if its design cannot."""
     if policy.keeps_no_rule:
         raise ScenarioError(f"the placement policy cannot keep the spread rule {rule}: {policy.keeps_no_rule}")
-    made = (_ComputedUnderRule if policy.computes else _UnderRule)()
-    made._inner, made._rule, made._is_code = policy.given(rule), rule, is_code
-    return made
+    constrained = (_ComputedUnderRule if policy.computes else _UnderRule)()
+    constrained._inner, constrained._rule, constrained._is_code = policy.given(rule), rule, is_code
+    return constrained
 
 
-def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, scheme: Redundancy) -> SpreadRule | None:
+def choose_spread_rule(
+    policy: PlacementPolicy, config: PanguConfig, view: ClusterView, scheme: Redundancy
+) -> SpreadRule | None:
     """Return the rule for ``scheme`` on the servers of the start, dead or alive; None if the policy keeps its own.
 
     A stated rule (``pangu.spread``) is for ``config.scheme``. In a coded cell, the replicas of new data get its limits in
@@ -123,7 +132,7 @@ def _exclude_later_servers(view: ClusterView, scheme: Redundancy) -> ClusterView
     return present
 
 
-def home_rules(policy: PlacementPolicy, config: PanguConfig, view: ClusterView) -> dict[int, SpreadRule]:
+def build_home_rules(policy: PlacementPolicy, config: PanguConfig, view: ClusterView) -> dict[int, SpreadRule]:
     """Return, by zone, the rule for the replicas of a zonal file. In a zone that is left out, such a file is regional.
 
     A zone is left out if it has no room for all replicas, and every zone is if ``pangu.spread.zone`` spreads them.
@@ -132,7 +141,7 @@ def home_rules(policy: PlacementPolicy, config: PanguConfig, view: ClusterView) 
     zones, width = np.unique(view.zone[view.capacity_bytes > 0]).tolist(), config.replicas
     if len(zones) < 2 or policy.keeps_no_rule or config.spreads_over_zones:
         return {}
-    regional, rules = rule_for(policy, config, view, Replication(width)) or SpreadRule(), {}
+    regional, rules = choose_spread_rule(policy, config, view, Replication(width)) or SpreadRule(), {}
     for zone in zones:
         rule = replace(regional, zone=None, home=zone)
         if config.spread is None:
@@ -142,11 +151,11 @@ def home_rules(policy: PlacementPolicy, config: PanguConfig, view: ClusterView) 
     return rules
 
 
-def home_policies(regional: PlacementPolicy, config: PanguConfig, view: ClusterView) -> dict[int, PlacementPolicy]:
-    """Return a policy for each of :func:`home_rules`. They share the prepared state of ``regional``."""
+def build_home_policies(regional: PlacementPolicy, config: PanguConfig, view: ClusterView) -> dict[int, PlacementPolicy]:
+    """Return a policy for each of :func:`build_home_rules`. They share the prepared state of ``regional``."""
     inner = regional._inner if isinstance(regional, _UnderRule) else regional
     policies: dict[int, PlacementPolicy] = {}
-    for zone, rule in home_rules(inner, config, view).items():
+    for zone, rule in build_home_rules(inner, config, view).items():
         policy = policies[zone] = _UnderRule()
         policy._inner, policy._rule, policy._is_code = inner, rule, False
     return policies
@@ -215,7 +224,7 @@ class _UnderRule(PlacementWrapper):
             looser = SpreadRule(machine=replicas if rule.machine > 1 else 1, even=True)
             rule = looser.tightened(present, replicas, rule.limits)
 
-        def one(filling: ClusterView, size_bytes: int) -> Sequence[int]:
+        def place_one(filling: ClusterView, size_bytes: int) -> Sequence[int]:
             choose = inner.chooser(filling, (), stream, None, size_bytes)
             servers = rule.completed(filling, rule.slots(filling, size_bytes), (), replicas, choose, relaxed=False)
             return servers if len(servers) == replicas else self.place(filling, replicas, stream, size_bytes=size_bytes)
@@ -230,10 +239,10 @@ class _UnderRule(PlacementWrapper):
                 sizes=sizes,
                 draw=in_pools,
                 block_rows=1 << 20,
-                one=one,
+                one=place_one,
             )
         if is_vectorised(inner, "sampling", "place", "next_server", "chooser") and (sampling := inner.sampling()):
-            return place_by_rule(rule, sampling, view, replicas, stream, sizes, one)
+            return place_by_rule(rule, sampling, view, replicas, stream, sizes, place_one)
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
             usable = filling.usable((), size_bytes * rule.machine)
@@ -250,7 +259,7 @@ class _UnderRule(PlacementWrapper):
             drawn: Ints = groups[(stream.uniforms(rows) * len(groups)).astype(np.int64)]
             return drawn
 
-        return fill_in_blocks(self, view, replicas, stream, sizes, draw, one=one)
+        return fill_in_blocks(self, view, replicas, stream, sizes, draw, one=place_one)
 
     def groups_on(self, view: ClusterView, usable: Mask) -> Ints | None:
         return self._inner.groups_on(view, usable)

@@ -10,13 +10,20 @@ import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_fitting
+from feitian_sim.pangu.placement.bulk import draw_fitting, require_distinct_domains
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.copyset_table import CopysetTable
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
 from feitian_sim.pangu.placement.initial_fill import fit_groups
 from feitian_sim.pangu.placement.members import Members
-from feitian_sim.pangu.placement.policy import Ints, RepairChoice, all_differ, distinct, free_servers, on_other_domains
+from feitian_sim.pangu.placement.policy import (
+    Ints,
+    RepairChoice,
+    distinct,
+    free_servers,
+    mask_all_distinct,
+    on_other_domains,
+)
 from feitian_sim.pangu.placement.rule import ILLEGAL
 
 Mask = npt.NDArray[np.bool_]
@@ -61,7 +68,7 @@ class TieredPlacement(FixedGroupsPlacement):
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Choose the racks of the backup tier and build the copysets, over the servers with disks that have joined."""
-        self._members = Members.at_start(view, replicas)
+        self._members = Members.from_initial_view(view, replicas)
         view = self._members.restrict(view)
         self._replicas = replicas
         self._backup = _draw_backup_tier(view, replicas, self.backup_share, stream)
@@ -134,7 +141,7 @@ class TieredPlacement(FixedGroupsPlacement):
         """For each row of servers, return whether they are on different racks and split correctly between tiers."""
         backups = self._backup[rows].sum(axis=1)
         by_tier: Mask = (backups <= 1) & (rows.shape[1] - backups <= max(1, self._replicas - 1))
-        return all_differ(view.rack[rows]) & by_tier
+        return mask_all_distinct(view.rack[rows]) & by_tier
 
     def describe_repair(self) -> RepairChoice:
         """Repairs stay in the tier that is missing a replica."""
@@ -147,10 +154,12 @@ class TieredPlacement(FixedGroupsPlacement):
         for is_backup in (False, True):
             tier = free[self._backup[free] == is_backup]
             rows = np.flatnonzero((targets < 0) & (needs_backup == is_backup))
-            targets[rows] = draw_fitting(tier if len(tier) else free, holders[rows], stream, apart(view.rack))
+            targets[rows] = draw_fitting(
+                tier if len(tier) else free, holders[rows], stream, require_distinct_domains(view.rack)
+            )
         return targets
 
-    def in_order(self, members: Ints) -> Ints:
+    def sort_by_tier(self, members: Ints) -> Ints:
         """Return ``members`` with the servers of the primary tier first."""
         return members[np.argsort(self._backup[members], kind="stable")]
 

@@ -15,7 +15,7 @@ from functools import cache, partial
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.portable_math import FloatArray, exps, logs, plain_sum
+from feitian_sim.kernel.portable_math import FloatArray, exps, logs, sum_sequentially
 from feitian_sim.pangu.config.cell import PanguConfig
 
 #: Bytes per second that a load reads of each file of the dataset, and that it writes.
@@ -24,7 +24,7 @@ CacheDemand = tuple[FloatArray, float]
 
 def sum_in_order(values: FloatArray) -> float:
     """Return the sum from left to right, which has the same bits on every processor."""
-    return plain_sum(np.cumsum(values)[-1:].tolist())
+    return sum_sequentially(np.cumsum(values)[-1:].tolist())
 
 
 class SteadyCaches:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from feitian_sim.kuafu import CallError
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.stripes import StripePlace
 from feitian_sim.pangu.reads.replica_selection import ReadSender
@@ -34,7 +34,7 @@ class Pieces:
             self._fail(piece, str(reply))
         elif isinstance(reply, PullRefused):
             self._fail(piece, reply.reason)
-        elif checksum(reply.extents) != reply.crc or reply.length_bytes < self._stripe.lengths[piece]:
+        elif compute_checksum(reply.extents) != reply.crc or reply.length_bytes < self._stripe.lengths[piece]:
             self._fail(piece, "what arrived does not match its checksum")
         else:
             self.got[piece] = reply.extents

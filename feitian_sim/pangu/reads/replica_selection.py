@@ -12,7 +12,7 @@ from types import MappingProxyType
 from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, StrictModel
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.messages.blocks import BlocksRead, ReadBlocks
@@ -103,7 +103,7 @@ def order_servers(selector: ReplicaSelector, replicas: Sequence[Replica], now_ns
     except (TypeError, AttributeError):
         servers = []
     if len(servers) > count or set(servers) != given:
-        raise invalid_result(selector, "order", ordered, f"each replica once, for the servers {sorted(given)}")
+        raise build_result_error(selector, "order", ordered, f"each replica once, for the servers {sorted(given)}")
     return servers
 
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
-from feitian_sim.kernel import policy_from
+from feitian_sim.kernel import build_policy
 from feitian_sim.pangu.rebalance.greedy import GreedyRebalance
 from feitian_sim.pangu.rebalance.lazy import LazyRebalance
 from feitian_sim.pangu.rebalance.none import NoRebalance
@@ -17,7 +17,7 @@ from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation, 
 from feitian_sim.pangu.rebalance.threshold import ThresholdRebalance
 from feitian_sim.pangu.rebalance.two_choices import TwoChoicesRebalance
 
-__all__ = ["REBALANCERS", "Move", "Rebalancer", "Situation", "keeps_rule", "rebalancer_from"]
+__all__ = ["REBALANCERS", "Move", "Rebalancer", "Situation", "create_rebalancer", "keeps_rule"]
 
 REBALANCERS: Mapping[str, type[Rebalancer]] = MappingProxyType(
     {
@@ -30,9 +30,9 @@ REBALANCERS: Mapping[str, type[Rebalancer]] = MappingProxyType(
 )
 
 
-def rebalancer_from(value: str | Mapping[str, Any] | Rebalancer) -> Rebalancer:
+def create_rebalancer(value: str | Mapping[str, Any] | Rebalancer) -> Rebalancer:
     """Return the rebalancer for an id, a ``{kind: id, ...options}`` mapping or an instance.
 
     Raises ValueError.
     """
-    return policy_from(value, REBALANCERS, "rebalancer")
+    return build_policy(value, REBALANCERS, "rebalancer")

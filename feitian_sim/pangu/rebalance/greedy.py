@@ -57,7 +57,7 @@ class GreedyRebalance(Rebalancer):
             plan.take(move)
 
     def _find_best_move(self, plan: Plan, mean: float, max_bytes: float) -> Move | None:
-        ratios, servers = plan.ratios(), plan.with_budget()
+        ratios, servers = plan.compute_used_ratios(), plan.with_budget()
         ascending = servers[np.argsort(ratios[servers], kind="stable")]
         givers = ascending[ratios[ascending] > mean][::-1][:_TRIED]
         takers = ascending[ratios[ascending] < mean][:_TRIED]

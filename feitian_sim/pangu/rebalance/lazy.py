@@ -48,7 +48,7 @@ class LazyRebalance(Rebalancer):
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
         """Wrap ``policy`` so that it tries the emptier servers first."""
-        return EmptierFirst.over(policy, self.margin)
+        return EmptierFirst.wrap(policy, self.margin)
 
     @property
     def active(self) -> bool:
@@ -62,11 +62,11 @@ class EmptierFirst(PlacementWrapper):
     margin: float = 0.05
 
     @classmethod
-    def over(cls, inner: PlacementPolicy, margin: float) -> EmptierFirst:
+    def wrap(cls, inner: PlacementPolicy, margin: float) -> EmptierFirst:
         """Policy ``inner``, restricted to the emptier servers."""
-        made = cls(margin=margin)
-        made._inner = inner
-        return made
+        policy = cls(margin=margin)
+        policy._inner = inner
+        return policy
 
     @property
     def rule(self) -> SpreadRule | None:

@@ -55,16 +55,16 @@ class Plan:
         capacity_bytes = int(self.view.capacity_bytes[self.members].sum())
         return int(self.view.used_bytes[self.members].sum()) / max(1, capacity_bytes)
 
-    def ratios(self) -> Floats:
+    def compute_used_ratios(self) -> Floats:
         """Return each server's disk utilization after the planned moves, indexed by server number."""
         return self.view.used_ratio()
 
-    def by_ratio(self) -> list[int]:
+    def list_emptiest_first(self) -> list[int]:
         """Return the participating servers, emptiest first, with ties in index order."""
-        order: list[int] = self.members[np.argsort(self.ratios()[self.members], kind="stable")].tolist()
+        order: list[int] = self.members[np.argsort(self.compute_used_ratios()[self.members], kind="stable")].tolist()
         return order
 
-    def above_bytes(self, server: int, level: float) -> float:
+    def compute_excess_bytes(self, server: int, level: float) -> float:
         """Return how many bytes a server holds above the disk utilization ``level``; negative if it is below."""
         return float(self.view.used_bytes.item(server) - level * self.view.capacity_bytes.item(server))
 

@@ -13,7 +13,7 @@ from dataclasses import replace
 import numpy as np
 
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 from feitian_sim.pangu.facts.moves import BalancePlanned
 from feitian_sim.pangu.placement.cluster_view import ClusterView, Ints
 from feitian_sim.pangu.rebalance.rebalancer import FailedPairs, Move, Rebalancer, Situation
@@ -96,7 +96,7 @@ class Planner(Component):
         self._failed.plans += 1
         moves = self._remap(situation) or self.choose_moves(replace(situation, failed=self._failed))
         if not isinstance(moves, list):
-            raise invalid_result(self, "choose_moves", moves, "a list of moves")
+            raise build_result_error(self, "choose_moves", moves, "a list of moves")
         self.planned = len(moves)
         self._balanced_bytes = None
         if moves or balancing:

@@ -17,7 +17,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field
 
-from feitian_sim.kernel import SECOND, Bandwidth, Duration, Stream, StrictModel, written
+from feitian_sim.kernel import SECOND, Bandwidth, Duration, Stream, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -105,13 +105,13 @@ class DiskBalance(StrictModel):
         "its server; default 0.1. Source: dfs.disk.balancer.plan.threshold.percent of HDFS, 10 %.",
     )
     bandwidth: Annotated[Bandwidth, Acts.THROTTLE] = Field(
-        default=written("10MB/s"),
+        default=mark_as_text("10MB/s"),
         gt=0,
         description="Bandwidth limit of moves between a server's disks; default 10MB/s. Source: "
         "dfs.disk.balancer.max.disk.throughputInMBperSec of HDFS.",
     )
     interval: Annotated[Duration, Acts.PAUSE] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         gt=0,
         description="How often a server checks its disks; default 1m. Source: as pangu.rebalance.interval.",
     )
@@ -124,7 +124,7 @@ class Rebalancer(ThrottleConfig):
     """
 
     interval: Annotated[Duration, Acts.PAUSE] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         gt=0,
         description="How often the master plans moves, unless most of the last plan still waits; default 1m. Source: "
         "mgr/balancer/sleep_interval of Ceph, 60 s.",

@@ -33,11 +33,11 @@ class ThresholdRebalance(Rebalancer):
     def plan(self, situation: Situation) -> list[Move]:
         """Pair up servers in HDFS's order, and plan moves for each pair until one of the two reaches the mean."""
         plan = Plan(situation, self.budget_bytes(situation))
-        ascending = plan.by_ratio()
+        ascending = plan.list_emptiest_first()
         mean = plan.mean
         # Only a small chunk suits a server that is within one chunk of the mean. Searching for it is costly and gains
         # little, so it waits until the other servers have nothing to exchange.
-        distant = [server for server in ascending if abs(plan.above_bytes(server, mean)) >= plan.largest_bytes]
+        distant = [server for server in ascending if abs(plan.compute_excess_bytes(server, mean)) >= plan.largest_bytes]
         self._pair_servers(plan, distant)
         if not plan.moves:
             self._pair_servers(plan, ascending)
@@ -46,7 +46,7 @@ class ThresholdRebalance(Rebalancer):
     def _pair_servers(self, plan: Plan, ascending: list[int]) -> None:
         """Add the moves between the servers ``ascending``, which are ordered from the emptiest to the fullest."""
         mean = plan.mean
-        ratios = plan.ratios().tolist()
+        ratios = plan.compute_used_ratios().tolist()
         descending = ascending[::-1]
         over = [server for server in descending if ratios[server] > mean + self.threshold]
         above = [server for server in descending if mean < ratios[server] <= mean + self.threshold]
@@ -65,7 +65,7 @@ class ThresholdRebalance(Rebalancer):
 def _exchange(plan: Plan, source: int, target: int, mean: float) -> None:
     """Plan moves from ``source`` to ``target`` until one of them reaches the mean disk utilization."""
     while True:
-        max_bytes = min(plan.above_bytes(source, mean), -plan.above_bytes(target, mean))
+        max_bytes = min(plan.compute_excess_bytes(source, mean), -plan.compute_excess_bytes(target, mean))
         move = plan.find(source, target, max_bytes) if max_bytes > 0 else None
         if move is None:
             return

@@ -28,12 +28,12 @@ __all__ = [
     "ReedSolomon",
     "Replication",
     "mask_of",
-    "redundancy_from",
+    "parse_redundancy",
 ]
 
 
 @cache
-def redundancy_from(name: str) -> Redundancy:
+def parse_redundancy(name: str) -> Redundancy:
     """Parse a scheme name such as ``rs-6-3``. Raises ValueError with a description of the valid forms."""
     found = re.fullmatch(r"([a-z]+)((?:-[0-9]{1,6})+)", name)
     match (found[1], *map(int, found[2][1:].split("-"))) if found else ():

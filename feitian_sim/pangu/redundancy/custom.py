@@ -39,7 +39,7 @@ class ErasureCode(ReedSolomon):
     def _margins(self) -> dict[int, int]:
         return {}
 
-    def _sets(self, losses: int) -> list[int]:
+    def _list_loss_masks(self, losses: int) -> list[int]:
         return [mask_of(pieces) for pieces in combinations(range(self.width), losses)]
 
     def _count_lost(self, missing: int) -> int:
@@ -49,31 +49,31 @@ class ErasureCode(ReedSolomon):
         """Return whether losing the pieces in the bit mask ``missing`` loses data."""
         return missing.bit_count() > self.m or (not self._is_mds and self._count_lost(missing) > 0)
 
-    def margin(self, missing: int) -> int:
+    def compute_margin(self, missing: int) -> int:
         """Return how many more losses the stripe can always survive; -1 if data is already lost."""
         if self._is_mds:
-            return super().margin(missing)
+            return super().compute_margin(missing)
         if missing not in self._margins:
-            worse = (self.margin(missing | 1 << piece) for piece in self._list_present(missing, None))
+            worse = (self.compute_margin(missing | 1 << piece) for piece in self._list_present(missing, None))
             self._margins[missing] = -1 if self.is_fatal(missing) else 1 + min(worse)
         return self._margins[missing]
 
-    def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """Return :meth:`margin` for each mask."""
+    def compute_margins(self, missing: Masks) -> npt.NDArray[np.int8]:
+        """Return :meth:`compute_margin` for each mask."""
         masks, inverse = np.unique(missing, return_inverse=True)
-        return np.array([self.margin(mask) for mask in masks.tolist()], np.int8)[inverse].reshape(missing.shape)
+        return np.array([self.compute_margin(mask) for mask in masks.tolist()], np.int8)[inverse].reshape(missing.shape)
 
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing pieces that lose data."""
         if self._is_mds or losses > self.m:
-            return ReedSolomon(self.k, self.m).fatal_sets(losses)
-        return sum(map(self.is_fatal, self._sets(losses)))
+            return ReedSolomon(self.k, self.m).count_fatal_sets(losses)
+        return sum(map(self.is_fatal, self._list_loss_masks(losses)))
 
     def losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing pieces that lose a given data chunk, on average."""
         if self._is_mds:
             return super().losing_sets(losses)
-        return -(-sum(map(self._count_lost, self._sets(losses))) // self.k)
+        return -(-sum(map(self._count_lost, self._list_loss_masks(losses))) // self.k)
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
         """Return the number of :meth:`reads` for each piece and mask; 0 if it cannot be rebuilt."""
@@ -90,7 +90,7 @@ class LoadedCode(dict[str, Any]):
         self.code = code
 
 
-def custom_code_from(value: Mapping[str, Any]) -> ErasureCode:
+def resolve_custom_code(value: Mapping[str, Any]) -> ErasureCode:
     """Return the code that ``value`` names. Raises ValueError.
 
     Until its class is loaded, an MDS code of the same shape stands for it, so that lint need not execute the file.

@@ -70,7 +70,7 @@ class LocalReconstruction(Redundancy):
         """For each fragment, the bit mask of its local parity group; 0 for a global parity."""
         return tuple(sum(group for group in self.local_groups if group >> piece & 1) for piece in range(self.width))
 
-    def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
+    def compute_margins(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask of missing fragments, return how many more losses are always safe; -1 if data is lost."""
         wide = missing.astype(np.int64)
         # Global parities that are present and not needed yet.
@@ -85,17 +85,17 @@ class LocalReconstruction(Redundancy):
         exposed |= self.global_count - count_pieces(wide >> (self.k + self.local_count)) > spare
         return np.where(spare < 0, -1, spare + ~exposed).astype(np.int8)
 
-    def margin(self, missing: int) -> int:
+    def compute_margin(self, missing: int) -> int:
         """Return how many more fragment losses one stripe can always survive; -1 if data is already lost."""
         if missing not in self._margins:
-            self._margins[missing] = super().margin(missing)
+            self._margins[missing] = super().compute_margin(missing)
         return self._margins[missing]
 
     @cached_property
     def _margins(self) -> dict[int, int]:
         return {}
 
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose data."""
         return self._count_undecodable(losses, self.local_count)
 
@@ -155,4 +155,4 @@ class LocalReconstruction(Redundancy):
         own = 1 << pieces.astype(np.int64)
         gone = missing.astype(np.int64) | own
         is_local = np.array(self._group_of, dtype=np.int64)[pieces] & gone == own
-        return np.where(is_local, self.group_size, np.where(self.fatal(gone), 0, self.k)).astype(np.int8)
+        return np.where(is_local, self.group_size, np.where(self.mask_fatal(gone), 0, self.k)).astype(np.int8)

@@ -22,14 +22,14 @@ _MAX_REPLICAS = 8
 class _AnyPieces(Redundancy):
     """Base class of MDS schemes, where only the number of missing replicas or fragments matters."""
 
-    def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
+    def compute_margins(self, missing: Masks) -> npt.NDArray[np.int8]:
         left: npt.NDArray[np.int8] = np.maximum(self.width - self.data_count - count_pieces(missing), -1)
         return left
 
-    def margin(self, missing: int) -> int:
+    def compute_margin(self, missing: int) -> int:
         return max(self.width - self.data_count - missing.bit_count(), -1)
 
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         return comb(self.width, losses) if losses >= self.fewest_fatal else 0
 
     def losing_sets(self, losses: int) -> int:
@@ -41,7 +41,7 @@ class _AnyPieces(Redundancy):
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
         gone = missing.astype(np.int64) | 1 << pieces.astype(np.int64)
-        return np.where(self.fatal(gone), 0, self.data_count).astype(np.int8)
+        return np.where(self.mask_fatal(gone), 0, self.data_count).astype(np.int8)
 
 
 @dataclass(frozen=True)

@@ -80,30 +80,30 @@ class Redundancy(ABC):
     @property
     def fewest_fatal(self) -> int:
         """The fewest missing replicas or fragments that can lose data (the code's minimum distance)."""
-        return self.margin(0) + 1
+        return self.compute_margin(0) + 1
 
-    def groups_for(self, chunks: int) -> int:
+    def count_groups(self, chunks: int) -> int:
         """Return the number of stripes or replica sets needed to store ``chunks`` data chunks."""
         return -(-chunks // self.data_count)
 
     @abstractmethod
-    def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
+    def compute_margins(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask of missing fragments, return how many more losses are always safe; -1 if data is lost."""
 
-    def margin(self, missing: int) -> int:
+    def compute_margin(self, missing: int) -> int:
         """Return how many more losses one stripe or replica set can always survive; -1 if data is already lost."""
-        return int(self.margins(np.array([missing], dtype=np.int64))[0])
+        return int(self.compute_margins(np.array([missing], dtype=np.int64))[0])
 
-    def fatal(self, missing: Masks) -> npt.NDArray[np.bool_]:
+    def mask_fatal(self, missing: Masks) -> npt.NDArray[np.bool_]:
         """For each mask of missing replicas or fragments, return whether some data cannot be rebuilt."""
-        return self.margins(missing) < 0
+        return self.compute_margins(missing) < 0
 
     def is_fatal(self, missing: int) -> bool:
         """Return whether losing the replicas or fragments in the bit mask ``missing`` loses data."""
-        return self.margin(missing) < 0
+        return self.compute_margin(missing) < 0
 
     @abstractmethod
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing replicas or fragments that lose data."""
 
     @abstractmethod
@@ -112,11 +112,11 @@ class Redundancy(ABC):
 
     def count_destroying_sets(self, losses: int) -> int:
         """As :meth:`losing_sets`, but a chunk of an interleaved stripe is lost with any other."""
-        return self.fatal_sets(losses) if self.is_interleaved else self.losing_sets(losses)
+        return self.count_fatal_sets(losses) if self.is_interleaved else self.losing_sets(losses)
 
-    def mean_chunks_lost(self, losses: int) -> float:
+    def compute_mean_chunks_lost(self, losses: int) -> float:
         """Return the mean number of data chunks lost, given that ``losses`` missing fragments lose data."""
-        return self.data_count * self.count_destroying_sets(losses) / self.fatal_sets(losses)
+        return self.data_count * self.count_destroying_sets(losses) / self.count_fatal_sets(losses)
 
     def list_lost(self, missing: int) -> list[int]:
         """Return the data pieces whose chunks are lost without the pieces in the bit mask ``missing``."""
@@ -130,7 +130,7 @@ class Redundancy(ABC):
     def count_lost(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask of missing fragments, return the number of data chunks in :meth:`list_lost`."""
         lost = np.zeros(missing.shape, dtype=np.int8)
-        fatal = self.fatal(missing)
+        fatal = self.mask_fatal(missing)
         if self.is_interleaved:
             lost[fatal] = self.data_count
             return lost

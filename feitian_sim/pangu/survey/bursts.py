@@ -25,7 +25,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.redundancy import Redundancy
-from feitian_sim.pangu.survey.layout import Layout, blocks
+from feitian_sim.pangu.survey.layout import Layout, split_into_blocks
 
 Ints = npt.NDArray[np.int64]
 #: S2 is counted while S1 is below this, and P taken as counted when S2 is less than this share of S1.
@@ -58,7 +58,7 @@ class BurstRisk:
         return self.expected_chunks / self.any_loss_ratio if self.any_loss_ratio > 0 else 0.0
 
 
-def subset_chance(servers: int, failures: int, members: int) -> float:
+def compute_subset_probability(servers: int, failures: int, members: int) -> float:
     """Return the probability that ``members`` given servers all fail when ``failures`` of ``servers`` fail.
 
     This is C(F,m)/C(N,m).
@@ -68,7 +68,7 @@ def subset_chance(servers: int, failures: int, members: int) -> float:
     return math.prod((failures - i) / (servers - i) for i in range(members))
 
 
-def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool = False) -> BurstRisk:
+def estimate_burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool = False) -> BurstRisk:
     """Return the layout's risk of data loss when ``failures`` random servers fail at once.
 
     Samples from ``stream`` only if the exact bounds are not tight enough. ``is_rough``: sample a few bursts instead of
@@ -77,7 +77,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
     servers, replicas = len(layout.servers), layout.replicas
     if not 0 <= failures <= servers:
         raise ValueError(f"{failures} of {pluralize(servers, 'server')} cannot fail")
-    chance = subset_chance(servers, failures, replicas)
+    chance = compute_subset_probability(servers, failures, replicas)
     expected = layout.chunks * chance
     first = len(layout.codes) * chance
     if failures < replicas or not layout.chunks:
@@ -87,11 +87,11 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
     if failures == replicas:
         # No two sets fit into the burst: the chances add up.
         return BurstRisk(failures, first, first, first, True, 0, expected)
-    if (bursts := all_bursts(layout, failures, len(layout.codes))) is not None:
+    if (bursts := enumerate_bursts(layout, failures, len(layout.codes))) is not None:
         exact = float(mask_destructive_bursts(layout.scheme, layout.sets, bursts).mean())
         return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if first <= _RARE and not is_rough:
-        second = _pairs_chance(layout, failures)
+        second = _sum_pair_probabilities(layout, failures)
         if second <= _CLOSE * first:
             # The next term of the series is S2 * S1 / 3 where sets fail independently: 0.2 % at most.
             low = first - second
@@ -99,7 +99,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
     return _sample_risk(layout, failures, stream, expected, _BLOCK if is_rough else _MAXIMUM)
 
 
-def all_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_] | None:
+def enumerate_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_] | None:
     """Return every burst as bool[servers of the view, bursts]; None if there are too many to try on ``rows`` rows."""
     count = math.comb(len(layout.servers), failures)
     if count > _ALL_BURSTS or count * max(rows, layout.view.count) > ALL_PAIRS:
@@ -122,12 +122,12 @@ def mask_destructive_bursts(scheme: Redundancy, rows: Ints, failed: npt.NDArray[
     is_fatal, start = np.zeros(failed.shape[1], dtype=np.bool_), 0
     while start < len(rows) and len(left := np.flatnonzero(~is_fatal)):
         end = start + 1 + (1 << 19) // len(left)
-        is_fatal[left] = scheme.fatal(mask_missing_pieces(rows[start:end], failed.take(left, axis=1))).any(axis=0)
+        is_fatal[left] = scheme.mask_fatal(mask_missing_pieces(rows[start:end], failed.take(left, axis=1))).any(axis=0)
         start = end
     return is_fatal
 
 
-def _pairs_chance(layout: Layout, failures: int) -> float:
+def _sum_pair_probabilities(layout: Layout, failures: int) -> float:
     """The sum, over all pairs of copysets in use, of the chance that both fail."""
     replicas, servers = layout.replicas, len(layout.servers)
     # By k: pairs of sets that share (at least) k given servers, summed over all groups of k servers.
@@ -144,7 +144,8 @@ def _pairs_chance(layout: Layout, failures: int) -> float:
         more = sum(math.comb(wider, members) * exactly[wider] for wider in range(members + 1, replicas))
         exactly[members] = sharing[members] - more
     return math.fsum(
-        count * subset_chance(servers, failures, 2 * replicas - members) for members, count in enumerate(exactly)
+        count * compute_subset_probability(servers, failures, 2 * replicas - members)
+        for members, count in enumerate(exactly)
     )
 
 
@@ -167,7 +168,7 @@ def _sample_risk(layout: Layout, failures: int, stream: Stream, expected: float,
     contains.
     """
     sets = len(layout.codes)
-    first = sets * subset_chance(len(layout.servers), failures, layout.replicas)
+    first = sets * compute_subset_probability(len(layout.servers), failures, layout.replicas)
 
     def sample_losses(count: int) -> Ints:
         drawn = (stream.uniforms(count) * sets).astype(np.int64)
@@ -215,13 +216,13 @@ def _count_destroyed(layout: Layout, bursts: Ints) -> Ints:
 
 
 def _count_by_lookup(layout: Layout, burst: Ints) -> int:
-    codes = layout.encode_sets(burst[_subsets(len(burst), layout.replicas)])
+    codes = layout.encode_sets(burst[_list_subsets(len(burst), layout.replicas)])
     at = np.minimum(np.searchsorted(layout.codes, codes), len(layout.codes) - 1)
     return int((layout.codes[at] == codes).sum())
 
 
 @lru_cache(maxsize=8)
-def _subsets(members: int, size: int) -> Ints:
+def _list_subsets(members: int, size: int) -> Ints:
     return np.array(list(combinations(range(members), size)))
 
 
@@ -235,7 +236,7 @@ def _count_by_scan(layout: Layout, bursts: Ints) -> Ints:
         bits[burst] |= np.uint64(1) << np.uint64(number)
     # For each of the eight bytes of a mask, how often each value occurs.
     values = np.zeros((8, 256), dtype=np.int64)
-    for block in blocks(len(layout.sets)):
+    for block in split_into_blocks(len(layout.sets)):
         lost = np.bitwise_and.reduce(bits.take(layout.sets[block].T), axis=0)
         for counts, column in zip(values, lost[lost != 0].astype("<u8").view(np.uint8).reshape(-1, 8).T, strict=True):
             counts += np.bincount(column, minlength=256)

@@ -20,9 +20,9 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.survey.bursts import BurstRisk, subset_chance
-from feitian_sim.pangu.survey.domain_losses import by_domain
-from feitian_sim.pangu.survey.layout import Ints, Layout, blocks, distinct_rows, sort_rows
+from feitian_sim.pangu.survey.bursts import BurstRisk, compute_subset_probability
+from feitian_sim.pangu.survey.domain_losses import group_by_domain
+from feitian_sim.pangu.survey.layout import Ints, Layout, count_distinct_rows, sort_rows, split_into_blocks
 from feitian_sim.pangu.survey.unseen import estimate_unseen
 
 Floats = npt.NDArray[np.float64]
@@ -58,7 +58,9 @@ def estimate_cuts(layout: Layout, max_size: int, stream: Stream) -> list[Cuts]:
         # A choice of servers, unlike a choice of rows, keeps how often each of their cuts occurs.
         share = (_MAX_SUBSETS / (len(layout.rows) * math.comb(scheme.width, size))) ** (1 / size)
         servers = shuffled[: max(size, math.ceil(share * len(shuffled)))]
-        cuts, counts = distinct_rows(np.concatenate([np.zeros((0, size), np.int32), *_list_cuts(layout, servers, size)]))
+        cuts, counts = count_distinct_rows(
+            np.concatenate([np.zeros((0, size), np.int32), *_list_cuts(layout, servers, size)])
+        )
         if not (counts == 1).any():
             continue
         shapes = _compute_shapes(levels, cuts.T)
@@ -89,7 +91,7 @@ def extrapolate_risk(risk: BurstRisk, layout: Layout, cuts: Sequence[Cuts], stre
     cuts = [each for each in cuts if each.size <= risk.failures]
     if not cuts or risk.low == 1:
         return risk
-    chances = [each.possible * subset_chance(len(layout.servers), risk.failures, each.size) for each in cuts]
+    chances = [each.possible * compute_subset_probability(len(layout.servers), risk.failures, each.size) for each in cuts]
     expected = np.array(chances)[:, None]
     held = _count_in_bursts(layout, cuts, risk.failures, stream)
 
@@ -157,13 +159,13 @@ def _list_cuts(layout: Layout, servers: Ints, size: int) -> Iterator[npt.NDArray
     is_chosen = np.zeros(layout.view.count, dtype=np.bool_)
     is_chosen[servers] = True
     is_minimal = size == scheme.fewest_fatal and not layout.shares_servers
-    for block in blocks(len(layout.rows)):
+    for block in split_into_blocks(len(layout.rows)):
         rows = layout.rows[block]
         rows = rows[sum(is_chosen.take(column).view(np.uint8) for column in rows.T) >= max(size, scheme.fewest_fatal)]
         if not len(rows):
             continue
         masks = np.broadcast_to(1 << np.arange(scheme.width), rows.shape)
-        holders = by_domain(rows, scheme) if layout.shares_servers else (rows, masks)
+        holders = group_by_domain(rows, scheme) if layout.shares_servers else (rows, masks)
         is_member = is_chosen[holders[0]] & (holders[1] != 0)
         member_counts = is_member.sum(axis=1)
         for count in range(size, int(member_counts.max()) + 1):
@@ -172,9 +174,9 @@ def _list_cuts(layout: Layout, servers: Ints, size: int) -> Iterator[npt.NDArray
             members = holders[0][is_taken].reshape(-1, count)[:, subsets].reshape(-1, size)
             pieces = holders[1][is_taken].reshape(-1, count)[:, subsets].reshape(-1, size)
             lost = pieces.sum(axis=1)
-            is_cut = scheme.fatal(lost)
+            is_cut = scheme.mask_fatal(lost)
             for spared in () if is_minimal else pieces.T:
-                is_cut = is_cut & ~scheme.fatal(lost - spared)
+                is_cut = is_cut & ~scheme.mask_fatal(lost - spared)
             yield sort_rows(members[is_cut])
 
 

@@ -15,9 +15,9 @@ from itertools import combinations
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.placement.policy import Ints, all_differ
+from feitian_sim.pangu.placement.policy import Ints, mask_all_distinct
 from feitian_sim.pangu.redundancy import Masks, Redundancy
-from feitian_sim.pangu.survey.layout import Layout, blocks
+from feitian_sim.pangu.survey.layout import Layout, split_into_blocks
 from feitian_sim.pangu.survey.unseen import estimate_unseen
 
 #: Up to this many pieces, the chunks lost with each set of pieces are looked up in a table.
@@ -34,14 +34,16 @@ class DomainRisk:
     expected_chunks: float
 
 
-def domain_risk(layout: Layout, domain: npt.NDArray[np.integer], lost: int) -> DomainRisk:
+def compute_domain_risk(layout: Layout, domain: npt.NDArray[np.integer], lost: int) -> DomainRisk:
     """Return the risk when ``lost`` (1 or 2) domains with disks fail together; ``domain`` has one entry per server."""
     names = np.unique(domain[layout.servers])
-    _, one, two = domain_losses(layout.rows, layout.scheme, np.searchsorted(names, domain), len(names), layout.weight)
-    return one if lost == 1 else two
+    _, one_lost, two_lost = assess_domain_losses(
+        layout.rows, layout.scheme, np.searchsorted(names, domain), len(names), layout.weight
+    )
+    return one_lost if lost == 1 else two_lost
 
 
-def domain_losses(
+def assess_domain_losses(
     rows: npt.NDArray[np.integer], scheme: Redundancy, domain: Ints, count: int, weight: int = 1
 ) -> tuple[int, DomainRisk, DomainRisk]:
     """Return how many domains can fail with no data loss, whichever they are, and the risks of one and of two.
@@ -58,13 +60,13 @@ def domain_losses(
     destroyed = np.zeros(count, dtype=np.int64)
     pairs = [np.zeros(0, dtype=np.int64)]
     pair_times = [np.zeros(0, dtype=np.int64)]
-    for where, times in _placements(rows, domain.astype(np.int32), count):
+    for where, times in _count_domain_rows(rows, domain.astype(np.int32), count):
         if scheme.fewest_fatal > 2:
-            shares = np.flatnonzero(~all_differ(where))
+            shares = np.flatnonzero(~mask_all_distinct(where))
             where, times = where[shares], times[shares]
         if not len(where):
             continue
-        where, masks, needed = by_domain(where, scheme)
+        where, masks, needed = group_by_domain(where, scheme)
         fewest = next((k for k in range(int(needed.min()), fewest) if _destroy(k, masks[needed <= k], scheme)), fewest)
         where, masks, times = where[needed <= 2], masks[needed <= 2], times[needed <= 2]
         alone = count_lost(masks) * times[:, None]
@@ -80,7 +82,7 @@ def domain_losses(
             pair_times.append(times[both > 0])
     is_fatal = destroyed > 0
     loads = np.zeros(count)
-    for block in blocks(len(rows) if weight > 1 and fewest <= 2 else 0):
+    for block in split_into_blocks(len(rows) if weight > 1 and fewest <= 2 else 0):
         loads += np.bincount(domain.take(rows[block].ravel()), minlength=count)
     fatal = int(is_fatal.sum()) + estimate_unseen(destroyed[is_fatal], count, weight, loads, size=1)
     one = DomainRisk(count, 1, fatal / count, weight * one_chunks / count)
@@ -97,12 +99,12 @@ def domain_losses(
     return fewest - 1, one, DomainRisk(count, 2, (total - spared) / total, weight * two_chunks / total)
 
 
-def _placements(
+def _count_domain_rows(
     rows: npt.NDArray[np.integer], domain: npt.NDArray[np.int32], count: int
 ) -> Iterator[tuple[npt.NDArray[np.integer], Ints]]:
     """Yield blocks of rows of domains, and how often each row occurs. With few domains, equal rows are merged."""
     shape = (count,) * rows.shape[1]
-    parts = (domain.take(rows[block].T).T for block in blocks(len(rows)))
+    parts = (domain.take(rows[block].T).T for block in split_into_blocks(len(rows)))
     if count == 1 or math.prod(shape) > len(rows) // 8:
         yield from ((where, np.ones(len(where), dtype=np.int64)) for where in parts)
         return
@@ -110,11 +112,11 @@ def _placements(
     for where in parts:
         np.add.at(times, reduce(lambda code, column: code * count + column, where.T), 1)
     codes = np.flatnonzero(times)
-    for block in blocks(len(codes)):
+    for block in split_into_blocks(len(codes)):
         yield np.array(np.unravel_index(codes[block], shape)).T, times[codes[block]]
 
 
-def by_domain(where: npt.NDArray[np.integer], scheme: Redundancy) -> tuple[npt.NDArray[np.integer], Ints, Ints]:
+def group_by_domain(where: npt.NDArray[np.integer], scheme: Redundancy) -> tuple[npt.NDArray[np.integer], Ints, Ints]:
     """Group the pieces of each row of ``where`` (their domains; at least one row) by domain, the fullest first.
 
     Returns the domains and the bit masks of their pieces, both [rows, most domains in a row] with mask 0 as padding, and
@@ -138,7 +140,7 @@ def _destroy(domains: int, masks: Ints, scheme: Redundancy) -> bool:
     """Whether some ``domains`` of a row's domains destroy it. Under an LRC these need not be the fullest."""
     most = np.bitwise_count(masks).max(axis=0).tolist()
     return any(
-        scheme.fatal(reduce(np.bitwise_or, [masks[:, column] for column in chosen])).any()
+        scheme.mask_fatal(reduce(np.bitwise_or, [masks[:, column] for column in chosen])).any()
         for chosen in combinations(range(len(most)), min(domains, len(most)))
         if sum(most[column] for column in chosen) >= scheme.fewest_fatal
     )

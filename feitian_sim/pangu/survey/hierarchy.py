@@ -56,34 +56,34 @@ class Hierarchy:
             taken.append(np.minimum(np.bincount(parents, taken[-1]), limits.get(name, np.inf) * each))
         return taken
 
-    def _by_node(self, of_disks: Floats) -> Floats:
+    def _sum_by_node(self, of_disks: Floats) -> Floats:
         return np.bincount(self._nodes[0], of_disks).astype(np.float64)
 
     def share_evenly(self, limits: Limits, width: int, capacity_bytes: Ints) -> Floats:
         """Return each disk's share of the stored bytes: by capacity, except that no domain exceeds its limit."""
         capacity = capacity_bytes.astype(np.float64)
-        piece_bytes = self._max_stored_bytes(limits, width, capacity) / width
-        taken = self._compute_node_loads(limits, self._by_node(capacity), piece_bytes or float(capacity.sum()))
+        piece_bytes = self._compute_max_stored_bytes(limits, width, capacity) / width
+        taken = self._compute_node_loads(limits, self._sum_by_node(capacity), piece_bytes or float(capacity.sum()))
         shares = np.ones(1)
         for of_nodes, parents in zip(reversed(taken), reversed(self._parents), strict=True):
             shares = shares[parents] * of_nodes / np.bincount(parents, of_nodes)[parents]
         return shares[self._nodes[0]]
 
-    def _max_stored_bytes(self, limits: Limits, width: int, capacity: Floats) -> float:
+    def _compute_max_stored_bytes(self, limits: Limits, width: int, capacity: Floats) -> float:
         """The most stored bytes in legal groups of ``width`` pieces, to one part in a million of the capacity."""
-        capacity = self._by_node(capacity)
+        capacity = self._sum_by_node(capacity)
         if self._compute_node_loads(limits, capacity, 1.0)[-1].sum() < width:
             return 0.0
         low, high = 1.0, float(capacity.sum()) / width
-        each = high
+        piece_bytes = high
         for _ in range(24):
-            if self._compute_node_loads(limits, capacity, each)[-1].sum() >= width * each * (1 - 1e-9):
-                low = each
+            if self._compute_node_loads(limits, capacity, piece_bytes)[-1].sum() >= width * piece_bytes * (1 - 1e-9):
+                low = piece_bytes
             else:
-                high = each
+                high = piece_bytes
             if low >= high:
                 break
-            each = (low + high) / 2
+            piece_bytes = (low + high) / 2
         return low * width
 
     def find_blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
@@ -102,30 +102,32 @@ class Hierarchy:
 
 def number_domains(view: ClusterView, server: Ints) -> dict[str, Ints]:
     """Return the ``domains`` of a :class:`Hierarchy`, the largest first, given the ``server`` of each disk."""
-    domains = {level: np.unique(rule.domains(view, level)[server], return_inverse=True)[1] for level in rule.LEVELS}
+    domains = {level: np.unique(rule.get_domains(view, level)[server], return_inverse=True)[1] for level in rule.LEVELS}
     return {**domains, "disk": np.arange(len(server))}
 
 
-def limits_of(policy: PlacementPolicy, view: ClusterView, width: int) -> dict[str, int]:
+def infer_domain_limits(policy: PlacementPolicy, view: ClusterView, width: int) -> dict[str, int]:
     """Return the most pieces of a group in one domain, by level, that the prepared ``policy`` accepts.
 
     A policy without a spread rule, which may be the user's, is asked to place a group on too few racks.
     """
     if policy.rule is not None:
         return {
-            name: most for name in ("zone", "power_domain", "rack", "machine") if (most := getattr(policy.rule, name))
+            name: max_pieces
+            for name in ("zone", "power_domain", "rack", "machine")
+            if (max_pieces := getattr(policy.rule, name))
         }
     sizes = np.bincount(view.rack, view.alive & (view.capacity_bytes > 0))
-    for racks, most in ((width - 1, 1), (1, width - 1)):
+    for racks, max_pieces in ((width - 1, 1), (1, width - 1)):
         largest = np.argsort(-sizes, kind="stable")[:racks]
         if sizes[largest].sum() >= width and not can_place(policy, view, view.disks * np.isin(view.rack, largest), width):
-            return {"rack": most, "machine": 1}
+            return {"rack": max_pieces, "machine": 1}
     return {"machine": 1}
 
 
 def find_move_limits(policy: PlacementPolicy, view: ClusterView, width: int) -> Limits:
     """Return the most pieces of a row that a move may leave in one domain, by level."""
-    limits = limits_of(policy, view, width)
+    limits = infer_domain_limits(policy, view, width)
     preferred = find_repair_choice(policy).rule
     if policy.rule is None and preferred.room(view, view.alive * view.disks, width) >= width:
         return limits | preferred.limits

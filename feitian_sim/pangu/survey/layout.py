@@ -12,9 +12,9 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.pangu.dataset import piece_lengths, round_up
+from feitian_sim.pangu.dataset import compute_piece_lengths, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Servers, all_differ
+from feitian_sim.pangu.placement.policy import Servers, mask_all_distinct
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 from feitian_sim.pangu.survey.unseen import estimate_unseen
@@ -26,7 +26,7 @@ _SQUARE_SERVERS = 10_000
 _BLOCK_ROWS = 1 << 15
 
 
-def blocks(rows: int) -> Iterator[slice]:
+def split_into_blocks(rows: int) -> Iterator[slice]:
     """Cut ``rows`` rows into consecutive blocks."""
     return (slice(first, first + _BLOCK_ROWS) for first in range(0, rows, _BLOCK_ROWS))
 
@@ -40,7 +40,7 @@ def sort_rows(rows: npt.NDArray[np.integer]) -> npt.NDArray[np.integer]:
     return np.array(columns).T
 
 
-def distinct_rows(rows: npt.NDArray[np.integer]) -> tuple[Ints, Ints]:
+def count_distinct_rows(rows: npt.NDArray[np.integer]) -> tuple[Ints, Ints]:
     """Return the distinct rows of non-negative integers in ascending order, and how often each occurs.
 
     Rows are packed into a few words, which sort many times faster than ``np.unique(axis=0)`` does.
@@ -91,12 +91,14 @@ class Layout:
     @cached_property
     def shares_servers(self) -> bool:
         """Whether some server holds several pieces of one stripe."""
-        return not all(all_differ(np.asfortranarray(self.rows[block])).all() for block in blocks(len(self.rows)))
+        return not all(
+            mask_all_distinct(np.asfortranarray(self.rows[block])).all() for block in split_into_blocks(len(self.rows))
+        )
 
     @cached_property
     def distinct(self) -> tuple[Ints, Ints]:
         """The distinct rows, in which the order of the pieces matters, and how often each occurs."""
-        return distinct_rows(self.rows)
+        return count_distinct_rows(self.rows)
 
     @property
     def chunks(self) -> int:
@@ -116,15 +118,15 @@ class Layout:
     @cached_property
     def used_bytes(self) -> Ints:
         """Bytes on each server of the view."""
-        return self.bytes_on(self.rows, self.view.count)
+        return self.sum_stored_bytes(self.rows, self.view.count)
 
-    def bytes_on(self, rows: Servers, count: int) -> Ints:
+    def sum_stored_bytes(self, rows: Servers, count: int) -> Ints:
         """Bytes on each of ``count`` servers or disks, given the one of each piece in the shape of ``rows``."""
-        lengths = self.lengths[:, None] if self.code is None else piece_lengths(self.lengths, self.code)
+        lengths = self.lengths[:, None] if self.code is None else compute_piece_lengths(self.lengths, self.code)
         pieces = np.broadcast_to(round_up(lengths, self.unit_bytes), self.rows.shape)
         # Sums of whole bytes below 2**53, so the floats of bincount are exact.
         used = np.zeros(count, dtype=np.int64)
-        for block in blocks(len(rows)):
+        for block in split_into_blocks(len(rows)):
             for column, sizes in zip(rows[block].T, pieces[block].T, strict=True):
                 used += np.bincount(column, weights=sizes, minlength=count).astype(np.int64)
         return used
@@ -137,13 +139,13 @@ class Layout:
     @cached_property
     def counted_sets(self) -> tuple[Ints, Ints]:
         """The ``sets``, and how many rows each has."""
-        return distinct_rows(np.sort(self.rows, axis=1))
+        return count_distinct_rows(np.sort(self.rows, axis=1))
 
     @cached_property
     def codes(self) -> Ints:
         """The distinct copysets, each encoded as one integer, in ascending order."""
         codes = np.empty(len(self.rows), dtype=np.int64)
-        for block in blocks(len(codes)):
+        for block in split_into_blocks(len(codes)):
             codes[block] = self.encode_sets(sort_rows(self.rows[block]))
         codes.sort()
         return codes[np.r_[True, codes[1:] != codes[:-1]]] if len(codes) else codes
@@ -161,7 +163,7 @@ class Layout:
     def decode_sets(self, codes: Ints) -> Ints:
         """Decode integers from :meth:`encode_sets` back into rows of ``replicas`` servers."""
         sets = np.empty((len(codes), self.replicas), dtype=np.int64)
-        for block in blocks(len(codes)):
+        for block in split_into_blocks(len(codes)):
             left = codes[block]
             for column in reversed(range(self.replicas)):
                 rest = left // self.view.count
@@ -197,7 +199,7 @@ class Layout:
 
     def _list_pairs(self) -> Iterator[Ints]:
         """Yield each pair of different servers of each row once, as the lower times ``view.count`` plus the higher."""
-        for block in blocks(len(self.rows)):
+        for block in split_into_blocks(len(self.rows)):
             columns = sort_rows(self.rows[block]).T.astype(np.int64)
             is_new = np.diff(columns, axis=0, prepend=-1) != 0
             for low, high in combinations(range(self.replicas), 2):

@@ -14,8 +14,8 @@ import numpy.typing as npt
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
-from feitian_sim.pangu.survey.domain_losses import domain_losses
-from feitian_sim.pangu.survey.hierarchy import Hierarchy, Limits, can_place, limits_of, number_domains
+from feitian_sim.pangu.survey.domain_losses import assess_domain_losses
+from feitian_sim.pangu.survey.hierarchy import Hierarchy, Limits, can_place, infer_domain_limits, number_domains
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.paxos import Quorums
 
@@ -69,7 +69,7 @@ class Service:
     custom_quorums: Mapping[str, Quorums] = field(default_factory=dict)
 
 
-def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: int) -> list[Survival]:
+def assess_levels(layout: Layout, disks: Disks, service: Service, *, active_pieces: int) -> list[Survival]:
     """Return the levels that the cluster has, from the disks up.
 
     ``active_pieces``: the live pieces without which a group blocks its requests; 0 if groups never do.
@@ -85,7 +85,7 @@ def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: 
         "machine": np.arange(view.count),
     }
     domains = number_domains(view, server)
-    write_limits = limits_of(service.policy, view, service.replicas)
+    write_limits = infer_domain_limits(service.policy, view, service.replicas)
     levels = []
     counted = {}
     for name, domain in domains.items():
@@ -95,13 +95,16 @@ def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: 
         of_rows = np.zeros(len(disks.server), dtype=np.int64)
         of_rows[present] = domain
         if (key := domain.tobytes()) not in counted:
-            counted[key] = domain_losses(disks.rows, layout.scheme, of_rows, count, layout.weight)
+            counted[key] = assess_domain_losses(disks.rows, layout.scheme, of_rows, count, layout.weight)
         tolerated, one, _ = counted[key]
         tree = Hierarchy(domains, name)
-        bounds = {"reads": tolerated, "writes": _writable(tree, view, server, service, write_limits, tolerated + 1)}
+        bounds = {
+            "reads": tolerated,
+            "writes": _count_write_safe_losses(tree, view, server, service, write_limits, tolerated + 1),
+        }
         if active_pieces > layout.scheme.data_count:
             blocking = Punctured(layout.replicas, layout.replicas - active_pieces)
-            bounds["reads"] = min(tolerated, domain_losses(disks.rows, blocking, of_rows, count)[0])
+            bounds["reads"] = min(tolerated, assess_domain_losses(disks.rows, blocking, of_rows, count)[0])
         of_logs = []
         for role, members in service.quorums.items():
             # A member keeps its log on one disk of its machine.
@@ -123,7 +126,9 @@ def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: 
     return levels[::-1]
 
 
-def _writable(tree: Hierarchy, view: ClusterView, server: Ints, service: Service, limits: Limits, most: int) -> int:
+def _count_write_safe_losses(
+    tree: Hierarchy, view: ClusterView, server: Ints, service: Service, limits: Limits, most: int
+) -> int:
     """Return how many domains can be lost, up to ``most``, while the policy still places a new chunk.
 
     The worst losses under the rule are put to the policy itself, since it may relax the outer limits when it must.

@@ -10,7 +10,7 @@ from feitian_sim.pangu.config.cell import PanguConfig
 LOW_FILL = 0.25
 
 
-def low_fill_warning(config: PanguConfig, cluster: ClusterConfig, figures: str) -> str:
+def describe_low_fill(config: PanguConfig, cluster: ClusterConfig, figures: str) -> str:
     """Return a warning that ``figures`` hold only for a nearly empty cluster, or "" if the fill suffices.
 
     The warning applies below a fill of :data:`LOW_FILL`. Its text does not depend on the redundancy or the policy, so

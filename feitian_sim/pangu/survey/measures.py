@@ -19,9 +19,9 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
-from feitian_sim.hardware.power.models import watts_at
-from feitian_sim.pangu.placement.policy import all_differ
-from feitian_sim.pangu.survey.layout import Layout, blocks
+from feitian_sim.hardware.power.models import interpolate_watts
+from feitian_sim.pangu.placement.policy import mask_all_distinct
+from feitian_sim.pangu.survey.layout import Layout, split_into_blocks
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,15 +69,17 @@ def spread_of(ratios: npt.NDArray[np.float64]) -> Spread:
     )
 
 
-def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
+def measure_apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
     """Return the fraction of chunks whose copies are all in different failure domains; 1 if there are none."""
     if not layout.chunks:
         return 1.0
     rows = layout.rows
-    return sum(int(np.count_nonzero(all_differ(domain.take(rows[block].T).T))) for block in blocks(len(rows))) / len(rows)
+    return sum(
+        int(np.count_nonzero(mask_all_distinct(domain.take(rows[block].T).T))) for block in split_into_blocks(len(rows))
+    ) / len(rows)
 
 
-def spare_domains(layout: Layout, domain: npt.NDArray[np.int32], most: int = 1) -> int:
+def count_spare_domains(layout: Layout, domain: npt.NDArray[np.int32], most: int = 1) -> int:
     """Return the number of failure domains beyond those that a chunk or stripe needs with ``most`` pieces in each."""
     return len(np.unique(domain[layout.servers])) - math.ceil(layout.replicas / most)
 
@@ -115,16 +117,16 @@ def compute_moved_ratio(
     return float(1 - stays.sum() / before.size)
 
 
-def growth_optimum(capacity_before: int, capacity_added: int) -> float:
+def compute_growth_optimum(capacity_before: int, capacity_added: int) -> float:
     """Return the minimum fraction of data to move for balance after growth: the added share of the capacity."""
     return capacity_added / (capacity_before + capacity_added)
 
 
-def removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> float:
+def compute_removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> float:
     """Return the minimum fraction of replicas to move when removing servers: those stored on ``removed``."""
     gone = np.zeros(layout.view.count, dtype=np.bool_)
     gone[removed] = True
-    pieces = sum(int(np.count_nonzero(gone.take(layout.rows[block]))) for block in blocks(len(layout.rows)))
+    pieces = sum(int(np.count_nonzero(gone.take(layout.rows[block]))) for block in split_into_blocks(len(layout.rows)))
     return pieces / layout.rows.size if layout.chunks else 0.0
 
 
@@ -132,10 +134,10 @@ _TB = 10**12
 _HOURS_PER_YEAR = 8766
 
 
-def half_load_watts(machine: MachineConfig) -> float:
+def compute_half_load_watts(machine: MachineConfig) -> float:
     """Return the power in watts of a machine and its disks at 50 % CPU and disk utilization."""
-    disks = sum(group.count * watts_at(group.config.watts, 0.5) for group in machine.disk_groups)
-    return watts_at(machine.power.curve, 0.5) + disks
+    disks = sum(group.count * interpolate_watts(group.config.watts, 0.5) for group in machine.disk_groups)
+    return interpolate_watts(machine.power.curve, 0.5) + disks
 
 
 def price_usd(cluster: ClusterConfig) -> float:
@@ -149,9 +151,9 @@ def price_usd(cluster: ClusterConfig) -> float:
     return machines + disks
 
 
-def usd_per_year(cluster: ClusterConfig) -> float:
+def estimate_usd_per_year(cluster: ClusterConfig) -> float:
     """Annual cost of the cluster: machines and disks over their lifetime, and power at half load, with cooling."""
     costs = cluster.costs
-    watts = sum(kind.count * half_load_watts(kind.machine) for kind in cluster.kinds)
+    watts = sum(kind.count * compute_half_load_watts(kind.machine) for kind in cluster.kinds)
     power = watts / 1000 * _HOURS_PER_YEAR * costs.power_usage_effectiveness * costs.kwh_usd
     return price_usd(cluster) / costs.life_years + power

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 
 from feitian_sim.hardware.facts import RACK_UNKNOWN
-from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, compute_ratio
 
 _NEEDS = ("pangu.survey", "pangu.dataset")
 _LAYOUT, _BURST = "pangu.layout_surveyed", "pangu.burst_surveyed"
@@ -15,21 +15,23 @@ _AT_THIS_FILL = " It depends on the size of the dataset (pangu.dataset.bytes), a
 _OF_THE_FIRST_BURST = " The burst is the first of pangu.survey.bursts, by default 1 % of all servers."
 
 
-def _first(kind: str, column: str, tables: Tables) -> float | None:
-    values = tables.column(kind, column)
+def _read_first_value(kind: str, column: str, tables: Tables) -> float | None:
+    values = tables.read_column(kind, column)
     return float(values[0]) if len(values) else None
 
 
-def _chunks_per_incident(tables: Tables) -> Measured:
-    return ratio(_first(_BURST, "expected_chunks", tables) or 0.0, _first(_BURST, "any_loss", tables) or 0.0)
+def _measure_chunks_per_incident(tables: Tables) -> Measured:
+    return compute_ratio(
+        _read_first_value(_BURST, "expected_chunks", tables) or 0.0, _read_first_value(_BURST, "any_loss", tables) or 0.0
+    )
 
 
 def _fill(tables: Tables) -> Measured:
-    return tables.last("pangu.balance", "mean") or None
+    return tables.find_last("pangu.balance", "mean") or None
 
 
-def _of_layout(column: str) -> Callable[[Tables], Measured]:
-    return partial(_first, _LAYOUT, column)
+def _create_layout_measure(column: str) -> Callable[[Tables], Measured]:
+    return partial(_read_first_value, _LAYOUT, column)
 
 
 _surveyed = partial(Metric, needs=_NEEDS)
@@ -51,7 +53,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED + "the probability that any chunk is lost when a burst of servers fails for good at one time, each set "
         "of servers equally likely; from Bonferroni's bounds where these are close, otherwise estimated from random "
         "bursts (columns low and high of pangu.burst_surveyed)." + _OF_THE_FIRST_BURST + _AT_THIS_FILL,
-        partial(_first, _BURST, "any_loss"),
+        partial(_read_first_value, _BURST, "any_loss"),
         label="P(any loss) in a burst",
         category="share",
         better="lower",
@@ -64,7 +66,7 @@ METRICS: tuple[Metric, ...] = (
         "chance that a chunk is hit and cannot be rebuilt; the same for every placement."
         + _OF_THE_FIRST_BURST
         + _AT_THIS_FILL,
-        partial(_first, _BURST, "expected_chunks"),
+        partial(_read_first_value, _BURST, "expected_chunks"),
         label="expected chunks lost in a burst",
         category="level",
         better="lower",
@@ -75,7 +77,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED + "expected number of lost chunks given that any is lost in the burst: pangu.burst_lost_chunks over "
         "pangu.burst_loss_ratio. Read the two together: a placement that loses data more often loses less each "
         "time." + _OF_THE_FIRST_BURST + _AT_THIS_FILL,
-        _chunks_per_incident,
+        _measure_chunks_per_incident,
         label="chunks lost in a burst, if any",
         category="level",
         better="lower",
@@ -85,7 +87,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.rack_loss_ratio",
         "ratio",
         _COUNTED + "share of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
-        _of_layout("rack_loss"),
+        _create_layout_measure("rack_loss"),
         label="P(any loss), one rack",
         unknown_with=(RACK_UNKNOWN,),
         category="share",
@@ -95,7 +97,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.two_rack_loss_ratio",
         "ratio",
         _COUNTED + "share of pairs of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
-        _of_layout("two_rack_loss"),
+        _create_layout_measure("two_rack_loss"),
         label="P(any loss), two racks",
         unknown_with=(RACK_UNKNOWN,),
         category="share",
@@ -106,7 +108,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.layout_sd_ratio",
         "ratio",
         _COUNTED + "standard deviation of the fill over servers." + _AT_THIS_FILL,
-        _of_layout("used_sd"),
+        _create_layout_measure("used_sd"),
         label="spread of the initial fill",
         category="share",
         better="lower",
@@ -115,7 +117,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.layout_max_ratio",
         "ratio",
         _COUNTED + "fill of the fullest server." + _AT_THIS_FILL,
-        _of_layout("used_max"),
+        _create_layout_measure("used_max"),
         label="initial fill of fullest server",
         category="share",
         better="lower",
@@ -124,7 +126,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.layout_max_disk_ratio",
         "ratio",
         _COUNTED + "fill of the fullest disk." + _AT_THIS_FILL,
-        _of_layout("disk_max"),
+        _create_layout_measure("disk_max"),
         label="initial fill of fullest disk",
         category="share",
         better="lower",
@@ -135,7 +137,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED
         + "distinct sets of servers that hold all copies of some chunk, or all pieces of some stripe."
         + _AT_THIS_FILL,
-        _of_layout("copysets"),
+        _create_layout_measure("copysets"),
         label="copysets",
         category="level",
     ),
@@ -143,7 +145,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.scatter_width_count",
         "",
         _COUNTED + "number of other servers with which a server shares chunks, mean over servers." + _AT_THIS_FILL,
-        _of_layout("scatter_width"),
+        _create_layout_measure("scatter_width"),
         label="scatter width",
         category="level",
     ),
@@ -151,7 +153,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.spare_racks_count",
         "",
         _COUNTED + "racks with disks beyond those that a chunk or stripe needs: one per piece, or as pangu.spread says.",
-        _of_layout("spare_racks"),
+        _create_layout_measure("spare_racks"),
         label="spare racks",
         unknown_with=(RACK_UNKNOWN,),
         category="level",
@@ -164,7 +166,7 @@ METRICS: tuple[Metric, ...] = (
         "added, each like the first, or of pangu.survey.kind_added. A policy that computes locations moves what its "
         "function remaps, as in a run. For others it is what makes all servers as even as the "
         "spread rule allows, with or without pangu.rebalance. pangu.balance_moved_bytes is what a run has moved.",
-        _of_layout("grown"),
+        _create_layout_measure("grown"),
         label="data to move on growth",
         category="share",
         better="lower",

@@ -24,12 +24,12 @@ from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.survey.bursts import (
     ALL_PAIRS,
     BurstRisk,
-    all_bursts,
+    enumerate_bursts,
     estimate_risk,
     mask_destructive_bursts,
     mask_missing_pieces,
 )
-from feitian_sim.pangu.survey.domain_losses import by_domain
+from feitian_sim.pangu.survey.domain_losses import group_by_domain
 from feitian_sim.pangu.survey.layout import Layout
 
 Ints = npt.NDArray[np.int64]
@@ -42,7 +42,7 @@ _SAMPLES = 1 << 16
 _WORK = 4_000_000_000
 
 
-def stripe_burst_risk(
+def estimate_stripe_burst_risk(
     layout: Layout, code: Redundancy, failures: int, stream: Stream, *, is_rough: bool = False
 ) -> BurstRisk:
     """Return the risk of data loss of an erasure-coded layout when ``failures`` random servers fail at once.
@@ -52,11 +52,11 @@ def stripe_burst_risk(
     servers = len(layout.servers)
     if not 0 <= failures <= servers:
         raise ValueError(f"{failures} of {pluralize(servers, 'server')} cannot fail")
-    rows = _distinct_rows(layout, code)
+    rows = _select_distinct_rows(layout, code)
     if not failures or not layout.chunks:
         return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
     expected = _estimate_lost_chunks(layout, code, failures, stream)
-    if (failed := all_bursts(layout, failures, len(rows))) is not None or failures == servers:
+    if (failed := enumerate_bursts(layout, failures, len(rows))) is not None or failures == servers:
         exact = 1.0 if failed is None else float(mask_destructive_bursts(code, rows, failed).mean())
         return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if not layout.shares_servers and failures < code.fewest_fatal:
@@ -80,7 +80,7 @@ def stripe_burst_risk(
 
     else:
         chances = _compute_hit_chances(servers, failures, code.width)
-        steps = np.cumsum([code.fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
+        steps = np.cumsum([code.count_fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
         first = len(rows) * float(steps[-1])
 
         def draw(count: int) -> list[Ints]:
@@ -115,7 +115,7 @@ def _estimate_lost_chunks(layout: Layout, code: Redundancy, failures: int, strea
         chances = _compute_hit_chances(len(layout.servers), failures, code.width)
         return layout.chunks * math.fsum(code.count_destroying_sets(hits) * chance for hits, chance in enumerate(chances))
     rows, counts = layout.distinct
-    if (failed := all_bursts(layout, failures, len(rows))) is not None:
+    if (failed := enumerate_bursts(layout, failures, len(rows))) is not None:
         return layout.weight * float((code.count_lost(mask_missing_pieces(rows, failed)).mean(axis=1) * counts).sum())
     each, _, masks, _ = _sample_losses(layout, code, layout.rows, failures, stream)
     return layout.weight * len(layout.rows) * each * float(code.count_lost(masks).mean()) if len(masks) else 0.0
@@ -132,7 +132,7 @@ def _sample_losses(
     """
     is_all = len(rows) <= _SAMPLES
     rows = rows if is_all else rows[(stream.uniforms(_SAMPLES) * len(rows)).astype(np.int64)]
-    _, masks, needed = by_domain(rows, code)
+    _, masks, needed = group_by_domain(rows, code)
     members, most = np.count_nonzero(masks, axis=1), masks.shape[1]
     # By the servers of a stripe and by j: the chance that a burst takes j of them.
     table = np.zeros((most + 1, most + 1))
@@ -146,7 +146,7 @@ def _sample_losses(
     picked, hits = np.divmod(np.searchsorted(steps, stream.uniforms(_SAMPLES) * steps[-1], side="right"), most + 1)
     keys = stream.uniforms(_SAMPLES * most).reshape(_SAMPLES, most) + (masks[picked] == 0)
     lost = (masks[picked] * (keys <= np.sort(keys, axis=1)[np.arange(_SAMPLES), hits - 1, None])).sum(axis=1)
-    is_fatal = code.fatal(lost)
+    is_fatal = code.mask_fatal(lost)
     return float(steps[-1] / len(rows) * is_fatal.mean()), rows[picked[is_fatal]].astype(np.int64), lost[is_fatal], False
 
 
@@ -162,10 +162,10 @@ def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, s
     return True
 
 
-def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
+def _select_distinct_rows(layout: Layout, code: Redundancy) -> Ints:
     """Return the stripes' server rows without duplicates; under an MDS code, the order in a row is ignored."""
     fewest = code.fewest_fatal
-    if code.fatal_sets(fewest) == math.comb(code.width, fewest):
+    if code.count_fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
     return layout.distinct[0]
 
@@ -207,5 +207,5 @@ def _count_fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: l
     for number in range(len(bursts)):
         bit = np.uint64(1 << number)
         failed = (bits & bit) != 0
-        found.append(int(code.fatal(failed[rows[suspects[(enough & bit) != 0]]] @ values).sum()))
+        found.append(int(code.mask_fatal(failed[rows[suspects[(enough & bit) != 0]]] @ values).sum()))
     return np.array(found, dtype=np.int64)

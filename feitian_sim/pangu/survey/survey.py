@@ -25,25 +25,25 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
+from feitian_sim.pangu.survey.bursts import BurstRisk, estimate_burst_risk
 from feitian_sim.pangu.survey.cuts import Cuts, estimate_cuts, extrapolate_risk
-from feitian_sim.pangu.survey.domain_losses import DomainRisk, domain_losses
-from feitian_sim.pangu.survey.hierarchy import Floats, Hierarchy, find_move_limits, limits_of, number_domains
-from feitian_sim.pangu.survey.layout import Layout, distinct_rows
+from feitian_sim.pangu.survey.domain_losses import DomainRisk, assess_domain_losses
+from feitian_sim.pangu.survey.hierarchy import Floats, Hierarchy, find_move_limits, infer_domain_limits, number_domains
+from feitian_sim.pangu.survey.layout import Layout, count_distinct_rows
 from feitian_sim.pangu.survey.levels import Disks
 from feitian_sim.pangu.survey.measures import (
     Movement,
     Spread,
-    apart_ratio,
+    compute_growth_optimum,
     compute_moved_ratio,
+    compute_removal_optimum,
+    count_spare_domains,
     fill_ratio,
-    growth_optimum,
-    removal_optimum,
-    spare_domains,
+    measure_apart_ratio,
     spread_of,
     spread_over,
 )
-from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
+from feitian_sim.pangu.survey.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.pangu.survey.unseen import estimate_unseen
 
 
@@ -74,11 +74,11 @@ class Survey:
     #: From :func:`measure_removal`. Only ``feitian assess --all`` shows it.
     shrunk: Movement | None = None
 
-    def burst_of(self, failures: int) -> BurstRisk | None:
+    def find_burst_risk(self, failures: int) -> BurstRisk | None:
         """Return the data-loss risk when ``failures`` servers fail at once; None if that was not computed."""
         return next((risk for risk in self.bursts if risk.failures == failures), None)
 
-    def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
+    def list_facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
         """Return the survey's results as facts to publish."""
         mean_width, _, _ = self.scatter_width
         layout = LayoutSurveyed(
@@ -92,10 +92,10 @@ class Survey:
             spare_racks=self.spare_racks,
             grown=self.grown.moved_ratio,
         )
-        return [layout, *(_burst_fact(risk) for risk in self.bursts)]
+        return [layout, *(_create_burst_fact(risk) for risk in self.bursts)]
 
 
-def _burst_fact(risk: BurstRisk) -> BurstSurveyed:
+def _create_burst_fact(risk: BurstRisk) -> BurstSurveyed:
     return BurstSurveyed(risk.failures, risk.any_loss_ratio, risk.low, risk.high, risk.counted, risk.expected_chunks)
 
 
@@ -115,11 +115,11 @@ def survey(
     """
     disks = layout.view.disk_list
     if disk_bytes is None:
-        disk_bytes = layout.bytes_on(assign_disks(layout, policy).rows, len(disks.server)).astype(np.float64)
+        disk_bytes = layout.sum_stored_bytes(assign_disks(layout, policy).rows, len(disks.server)).astype(np.float64)
     widths = layout.scatter_widths
     server_bytes = np.bincount(disks.server, disk_bytes, layout.view.count)
     fills = disk_bytes / disks.capacity_bytes
-    bursts = requested.failures(len(layout.servers))
+    bursts = requested.list_failure_counts(len(layout.servers))
     cuts = []
     if layout.weight > 1:
         cuts = estimate_cuts(layout, max((layout.replicas, *bursts)), sim.stream("pangu.survey", "cuts"))
@@ -137,11 +137,13 @@ def survey(
         power_domains=spread_over(layout, layout.view.power_domain, server_bytes),
         copysets=_count_sets(layout, policy, cuts),
         scatter_width=(float(np.mean(widths)), int(widths.min()), int(widths.max())),
-        bursts=tuple(_burst_risk(layout, size, cuts, sim.stream("pangu.survey", str(size))) for size in bursts),
+        bursts=tuple(
+            _estimate_full_burst_risk(layout, size, cuts, sim.stream("pangu.survey", str(size))) for size in bursts
+        ),
         one_rack_lost=one_rack_lost,
         two_racks_lost=two_racks_lost,
-        rack_apart_ratio=apart_ratio(layout, layout.view.rack),
-        spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
+        rack_apart_ratio=measure_apart_ratio(layout, layout.view.rack),
+        spare_racks=count_spare_domains(layout, layout.view.rack, rack_limit),
         grown=_survey_growth(layout, disk_bytes, policy, requested, cluster, config),
         has_known_racks=not cluster.unknown_racks,
     )
@@ -151,7 +153,7 @@ def _count_rack_losses(layout: Layout) -> tuple[DomainRisk, DomainRisk]:
     """Return what the loss of one and of two racks with disks destroys."""
     racks = np.unique(layout.view.rack[layout.servers])
     rack_of_server = np.searchsorted(racks, layout.view.rack)
-    return domain_losses(layout.rows, layout.scheme, rack_of_server, len(racks), layout.weight)[1:]
+    return assess_domain_losses(layout.rows, layout.scheme, rack_of_server, len(racks), layout.weight)[1:]
 
 
 def _count_sets(layout: Layout, policy: PlacementPolicy, cuts: Sequence[Cuts]) -> int:
@@ -161,8 +163,8 @@ def _count_sets(layout: Layout, policy: PlacementPolicy, cuts: Sequence[Cuts]) -
         return seen
     groups = getattr(policy, "copysets", None)
     if groups is not None and groups.shape[1] == layout.replicas:
-        listed = distinct_rows(np.sort(groups[groups.min(axis=1) >= 0], axis=1))[0]
-        if len(listed) >= seen and len(distinct_rows(np.concatenate([listed, layout.sets]))[0]) == len(listed):
+        listed = count_distinct_rows(np.sort(groups[groups.min(axis=1) >= 0], axis=1))[0]
+        if len(listed) >= seen and len(count_distinct_rows(np.concatenate([listed, layout.sets]))[0]) == len(listed):
             return len(listed) - round((len(listed) - seen) * ((len(listed) - seen) / len(listed)) ** (layout.weight - 1))
     if layout.code is None and not layout.shares_servers:
         unseen = sum(each.possible * (each.real_ratio - each.seen_ratio) for each in cuts)
@@ -174,13 +176,13 @@ def _count_sets(layout: Layout, policy: PlacementPolicy, cuts: Sequence[Cuts]) -
     return min(seen + round(unseen), layout.weight * len(layout.rows))
 
 
-def _burst_risk(layout: Layout, failures: int, cuts: Sequence[Cuts], stream: Stream) -> BurstRisk:
+def _estimate_full_burst_risk(layout: Layout, failures: int, cuts: Sequence[Cuts], stream: Stream) -> BurstRisk:
     # Where the rows have under a tenth of every kind of cuts, their own risk adds little to the error of the result.
     is_rough = bool(cuts) and all(each.real_ratio > 10 * each.seen_ratio for each in cuts)
     if layout.code is None:
-        risk = burst_risk(layout, failures, stream, is_rough=is_rough)
+        risk = estimate_burst_risk(layout, failures, stream, is_rough=is_rough)
     else:
-        risk = stripe_burst_risk(layout, layout.code, failures, stream, is_rough=is_rough)
+        risk = estimate_stripe_burst_risk(layout, layout.code, failures, stream, is_rough=is_rough)
     return extrapolate_risk(risk, layout, cuts, stream)
 
 
@@ -218,12 +220,12 @@ def _survey_growth(
     """
     view, model = layout.view, layout.view.rack[layout.servers[0]]
     if requested.kind_added is not None:
-        racks = enumerate(cluster.inventory.by_rack())
+        racks = enumerate(cluster.inventory.list_kinds_by_rack())
         model = next(rack for rack, kinds in racks if any(kind.name == requested.kind_added for kind in kinds))
     like = np.flatnonzero((view.rack == model) & (view.capacity_bytes > 0))
     bigger = _add_racks(view, np.tile(like, requested.racks_added), requested.racks_added)
     added = bigger.capacity_bytes[view.count :]
-    optimum = growth_optimum(int(view.capacity_bytes[layout.servers].sum()), int(added.sum()))
+    optimum = compute_growth_optimum(int(view.capacity_bytes[layout.servers].sum()), int(added.sum()))
     listed = bigger.disk_list
     present = np.flatnonzero(bigger.alive[listed.server])
     tree = Hierarchy(number_domains(bigger, listed.server[present]), "disk")
@@ -248,9 +250,9 @@ def measure_removal(layout: Layout, policy: PlacementPolicy, config: PanguConfig
         gone = layout.servers[:1]
     smaller = view.copy()
     smaller.alive[gone] = False
-    optimum = removal_optimum(layout, gone)
+    optimum = compute_removal_optimum(layout, gone)
     width = layout.replicas
-    rule = policy.rule or SpreadRule(rack=limits_of(policy, view, width).get("rack"))
+    rule = policy.rule or SpreadRule(rack=infer_domain_limits(policy, view, width).get("rack"))
     if rule.room(smaller, smaller.alive * smaller.disks, width) < width:
         # No legal place is left. The policy would misplace every chunk of the sample, one by one.
         return Movement(-len(gone), optimum, optimum, has_legal_place=False)

@@ -141,7 +141,7 @@ def _group_figures() -> dict[str, list[str]]:
 
 
 def _draw(data: RunData, width_in: float | None) -> Gallery:
-    from feitian_sim.report.figures.drawing.gallery import gallery
+    from feitian_sim.report.figures.drawing.gallery import draw_gallery
     from feitian_sim.report.figures.drawing.style import COLUMN_IN
 
-    return gallery(data, width_in or COLUMN_IN)
+    return draw_gallery(data, width_in or COLUMN_IN)

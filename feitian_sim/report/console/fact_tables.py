@@ -29,13 +29,13 @@ _INSTANTS = ("start_s", "started_s", "queued_s", "since_s", "fired_s", "arrived_
 _SLOWEST_RATIO = 0.1
 
 
-def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
+def select_rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
     """Return the row indices of the facts from ``from_s`` to ``to_s`` inclusive, for each fact kind found."""
-    found = {
+    rows_by_kind = {
         kind: np.flatnonzero((columns["time_s"] >= from_s) & (columns["time_s"] <= to_s))
         for kind, columns in run.facts.items()
     }
-    return {kind: rows for kind, rows in found.items() if len(rows)}
+    return {kind: rows for kind, rows in rows_by_kind.items() if len(rows)}
 
 
 def downsample_facts(run: StoredRun, rows: Mapping[str, Ints], maximum: int) -> dict[str, Ints]:
@@ -51,15 +51,15 @@ def _choose_rows(columns: Mapping[str, Column], rows: Ints, count: int) -> Ints:
     if len(rows) <= count:
         return rows
     is_kept = np.zeros(len(rows), dtype=np.bool_)
-    is_kept[_evenly(np.flatnonzero(flag_failed_facts(columns)[rows]), count // 2)] = True
+    is_kept[_sample_evenly(np.flatnonzero(flag_failed_facts(columns)[rows]), count // 2)] = True
     slowest = int(count * _SLOWEST_RATIO)
     if "start_s" in columns and slowest:
         is_kept[np.argpartition(columns["start_s"][rows] - columns["time_s"][rows], slowest)[:slowest]] = True
-    is_kept[_evenly(np.flatnonzero(~is_kept), count - int(is_kept.sum()))] = True
+    is_kept[_sample_evenly(np.flatnonzero(~is_kept), count - int(is_kept.sum()))] = True
     return rows[is_kept]
 
 
-def _evenly(places: Ints, count: int) -> Ints:
+def _sample_evenly(places: Ints, count: int) -> Ints:
     return places if len(places) <= count else places[np.linspace(0, len(places) - 1, count).astype(np.int64)]
 
 
@@ -71,13 +71,13 @@ def pack_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> dict
     ranks = np.array([{"faults": 0, "hardware": 1}.get(kind.partition(".")[0], 2) for kind in rows], dtype=np.int64)
     order = np.lexsort((ranks[kinds], times_s))
     return {
-        "times": packer.seconds(times_s[order]),
-        "order": packer.integers(kinds[order]),
-        "kinds": [_table(run, kind, chosen, packer) for kind, chosen in rows.items()],
+        "times": packer.pack_seconds(times_s[order]),
+        "order": packer.pack_integers(kinds[order]),
+        "kinds": [_pack_table(run, kind, chosen, packer) for kind, chosen in rows.items()],
     }
 
 
-def _table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[str, Any]:
+def _pack_table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[str, Any]:
     columns = run.facts[kind]
     times_s = columns["time_s"][rows]
     loads = [requests.load for requests in run.requests if requests.kind == kind]
@@ -85,10 +85,10 @@ def _table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[str, A
         "name": kind,
         "loads": loads,
         "isRoutine": is_routine(run, kind),
-        "rows": packer.integers(rows),
-        "trouble": packer.integers(_is_trouble(kind, columns)[rows]),
+        "rows": packer.pack_integers(rows),
+        "trouble": packer.pack_integers(_is_trouble(kind, columns)[rows]),
         "fields": [
-            {"name": name, **_field(name, column[rows], times_s, packer)}
+            {"name": name, **_pack_field(name, column[rows], times_s, packer)}
             for name, column in columns.items()
             if name != "time_s"
         ],
@@ -102,8 +102,8 @@ def _is_trouble(kind: str, columns: Mapping[str, Column]) -> Column:
     return np.asarray(flag_failed_facts(columns) | bool(_TROUBLE.fullmatch(kind)))
 
 
-def _field(name: str, values: Column, times_s: Column, packer: Packer) -> Packed:
+def _pack_field(name: str, values: Column, times_s: Column, packer: Packer) -> Packed:
     if name in _INSTANTS and values.dtype.kind == "f":
         # Stored as the time before the fact, which is a smaller number than the timestamp.
-        return packer.seconds(times_s - values) | {"before": True}
-    return packer.column(values)
+        return packer.pack_seconds(times_s - values) | {"before": True}
+    return packer.pack_column(values)

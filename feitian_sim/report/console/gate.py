@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.dayu.plan import PACKAGE, Batch
-from feitian_sim.experiments.results.confinement import child
+from feitian_sim.experiments.results.confinement import join_child
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, format_upgraded_count
 from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, list_answers
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.report.console.page import document
+from feitian_sim.report.console.page import build_document
 from feitian_sim.report.data.machine_views import Category, View, convert_rows_to_changes
 from feitian_sim.report.data.stored_run import StoredRun
 
@@ -27,28 +27,28 @@ _TONES = {"done": "good", "rolled-back": "bad", "stopped": "bad", "rejected": "b
 _MAX_NAMES = 8
 
 
-def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, Any]:
+def build_gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, Any]:
     """Return the page data for a rollout's current state. ``plan`` lists the batches of the last rollout."""
     kept = steered.kept
-    run = StoredRun(child(steered.folder, kept.results))
+    run = StoredRun(join_child(steered.folder, kept.results))
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
     started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     remaining = [] if last.ended_s is not None else _list_remaining_batches(plan, started)
-    found = document(run, more_views=[_step_view(run, last, started, remaining)])
+    page_data = build_document(run, more_views=[_step_view(run, last, started, remaining)])
     if kept.gate is not None:
         # Expectations cover the whole run, which has not ended.
-        found["expectations"] = []
+        page_data["expectations"] = []
     rollout = {
         "title": f"Rollout: {last.what}" if kept.rollouts else "No rollout started before the end of the run",
         "outcome": "waits at a gate" if kept.gate is not None else last.outcome.replace("-", " "),
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
-        "summary": _summary(kept, last, found["alarms"]),
+        "summary": _summarize_rollout(kept, last, page_data["alarms"]),
         "offers": [{"answer": answer, "rejection_reason": rejection} for answer, rejection in list_answers(kept).items()],
         "steps": [*map(_describe_started_step, started), *map(_describe_planned_step, remaining)],
     }
-    return found | {"rollout": rollout, "firstView": "step" if kept.gate is not None else "version"}
+    return page_data | {"rollout": rollout, "firstView": "step" if kept.gate is not None else "version"}
 
 
 def _list_remaining_batches(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
@@ -82,21 +82,27 @@ def _step_view(
     return View("step", "Step", about, {"": convert_rows_to_changes(rows)}, _STEP_CATEGORIES)
 
 
-def _summary(kept: RolloutState, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]]) -> list[tuple[str, str]]:
+def _summarize_rollout(
+    kept: RolloutState, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]]
+) -> list[tuple[str, str]]:
     gate = kept.gate
     lines = [("Reason", rollout.reason)]
     if gate is not None:
         batch = gate.batch
         lines = [
-            ("Gate", f"at {format_seconds(gate.at_s)}: {batch.role} {batch.version} runs on {_some(batch.machines)}"),
+            (
+                "Gate",
+                f"at {format_seconds(gate.at_s)}: {batch.role} {batch.version} runs on "
+                f"{_format_first_names(batch.machines)}",
+            ),
             ("Found", gate.found or "no alarm, and every process serves"),
-            ("Offline", _some(gate.offline)),
+            ("Offline", _format_first_names(gate.offline)),
         ]
     firing = [f"{rule} about {subject}" for rule, subject, _, end_s in alarms if end_s is None]
-    return [*lines, ("Alarms", _some(firing) or "none fires"), ("Answers", ", ".join(kept.answers))]
+    return [*lines, ("Alarms", _format_first_names(firing) or "none fires"), ("Answers", ", ".join(kept.answers))]
 
 
-def _some(names: Sequence[str]) -> str:
+def _format_first_names(names: Sequence[str]) -> str:
     more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
     return ", ".join(names[:_MAX_NAMES]) + more
 

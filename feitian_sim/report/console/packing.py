@@ -32,7 +32,7 @@ class Packer:
         self._parts: list[bytes] = []
         self._size = 0
 
-    def integers(self, values: npt.ArrayLike) -> Packed:
+    def pack_integers(self, values: npt.ArrayLike) -> Packed:
         """Pack integers of at most 52 bits without loss."""
         numbers = np.asarray(values, dtype=np.int64)
         base = int(numbers.min()) if len(numbers) else 0
@@ -43,32 +43,32 @@ class Packer:
         data = stored.astype("<u8").view(np.uint8).reshape(-1, 8)[:, :planes].T.tobytes()
         return {"at": self._add(data), "count": len(numbers), "planes": planes, "base": base, "rising": is_rising}
 
-    def seconds(self, values_s: Column) -> Packed:
+    def pack_seconds(self, values_s: Column) -> Packed:
         """Pack finite times with microsecond precision."""
-        return self.integers(np.rint(values_s * TICKS_PER_S)) | {"divisor": TICKS_PER_S}
+        return self.pack_integers(np.rint(values_s * TICKS_PER_S)) | {"divisor": TICKS_PER_S}
 
-    def floats(self, values: Column) -> Packed:
+    def pack_floats(self, values: Column) -> Packed:
         """Pack numbers to four significant digits, as the three highest bytes of a rounded float32."""
         bits = values.astype(np.float32).view(np.uint32).astype(np.int64)
-        return self.integers((bits + 0x80) >> 8) | {"float": True}
+        return self.pack_integers((bits + 0x80) >> 8) | {"float": True}
 
-    def texts(self, values: Column) -> Packed:
+    def pack_texts(self, values: Column) -> Packed:
         """Dictionary-encoded strings: the list of distinct values, and the index of each value in it."""
         listed = values.tolist()
         places = {value: place for place, value in enumerate(dict.fromkeys(listed))}
         dictionary = json.dumps([str(value) for value in places], separators=(",", ":")).encode()
         codes = np.fromiter(map(places.__getitem__, listed), np.int64, len(listed))
-        return self.integers(codes) | {"dictionary": [self._add(dictionary), len(dictionary)]}
+        return self.pack_integers(codes) | {"dictionary": [self._add(dictionary), len(dictionary)]}
 
-    def column(self, values: Column) -> Packed:
+    def pack_column(self, values: Column) -> Packed:
         """Pack a column with the encoding that suits its type."""
         if values.dtype == np.bool_:
-            return self.integers(values) | {"bool": True}
+            return self.pack_integers(values) | {"bool": True}
         if values.dtype.kind == "f":
-            return self.floats(values)
+            return self.pack_floats(values)
         if values.dtype.kind == "i" and -_MAX_EXACT <= values.min(initial=0) <= values.max(initial=0) <= _MAX_EXACT:
-            return self.integers(values)
-        return self.texts(values)
+            return self.pack_integers(values)
+        return self.pack_texts(values)
 
     def block(self) -> str:
         """All columns, deflated, in Base64."""

@@ -15,18 +15,18 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
-from feitian_sim.experiments.answer.triggers import Window, fault_windows, name_role_fault
-from feitian_sim.experiments.results.confinement import child, output_file, write_file
+from feitian_sim.experiments.answer.triggers import Window, list_fault_windows, name_role_fault
+from feitian_sim.experiments.results.confinement import join_child, open_output_file, write_file
 from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.store import StagedFolder
 from feitian_sim.kernel.measures.request_bins import list_binned_kinds
 from feitian_sim.kernel.measures.tables import count_rows
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.report.console.fact_tables import downsample_facts, pack_facts, rows_between
+from feitian_sim.report.console.fact_tables import downsample_facts, pack_facts, select_rows_between
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
-from feitian_sim.report.data.curves import Curves, curves_of
-from feitian_sim.report.data.machine_views import STATES, View, views_of
+from feitian_sim.report.data.curves import Curves, build_curves
+from feitian_sim.report.data.machine_views import STATES, View, build_views
 from feitian_sim.report.data.run_data import RunData, read_timeline
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 
@@ -53,10 +53,10 @@ def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, 
     EnvironmentFailure for a file that cannot be written.
     """
     run.check_span(from_s, to_s)
-    found = document(run, from_s, to_s)
-    path = output or child(run.results.directory, f"console-{run.number}.html" if run.number else CONSOLE_FILE)
-    with output_file(path) as file:
-        file.write(html(found).encode())
+    found = build_document(run, from_s, to_s)
+    path = output or join_child(run.results.directory, f"console-{run.number}.html" if run.number else CONSOLE_FILE)
+    with open_output_file(path) as file:
+        file.write(render_html(found).encode())
     return Written(path, tuple(found["notices"]))
 
 
@@ -71,10 +71,10 @@ def write_default_page(folder: Path) -> list[Path]:
         return []
     if sum(map(count_rows, results.run_folders[0].glob("facts/*.parquet"))) > MAX_FACTS_BY_DEFAULT:
         return []
-    return [write_file(folder, CONSOLE_FILE, html(document(StoredRun(folder))))]
+    return [write_file(folder, CONSOLE_FILE, render_html(build_document(StoredRun(folder))))]
 
 
-def html(found: dict[str, Any] | None) -> str:
+def render_html(found: dict[str, Any] | None) -> str:
     """Return the HTML with styles, scripts and data inlined. If ``found`` is None, the page fetches its data."""
     static = files(__package__) / "static"
     theme = files("feitian_sim.report.formats") / "templates" / "theme.css"
@@ -93,16 +93,18 @@ def html(found: dict[str, Any] | None) -> str:
     return concatenate_files("console.html").format_map(parts)
 
 
-def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views: Sequence[View] = ()) -> dict[str, Any]:
+def build_document(
+    run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views: Sequence[View] = ()
+) -> dict[str, Any]:
     """Everything that the page shows of a run, as JSON data."""
-    views = [*views_of(run), *more_views]
-    wanted = rows_between(run, from_s, to_s)
+    views = [*build_views(run), *more_views]
+    wanted = select_rows_between(run, from_s, to_s)
     wanted_count = sum(map(len, wanted.values()))
     count = min(wanted_count, MAX_FACTS)
     while True:
         packer = Packer()
         kept = downsample_facts(run, wanted, count)
-        packed = {"views": [_view(view, packer) for view in views], "facts": pack_facts(run, kept, packer)}
+        packed = {"views": [_pack_view(view, packer) for view in views], "facts": pack_facts(run, kept, packer)}
         block = packer.block()
         if len(block) <= MAX_BLOCK_BYTES or count <= MAX_FACTS // 100:
             break
@@ -127,18 +129,18 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
             f"{', '.join(cut)} only a part, failures and slow requests first. Racks and plots are made of all. For all "
             "events of a shorter time, use feitian explore with --from and --to."
         )
-    return _about(run) | packed | {"notices": notices, "block": block}
+    return _build_overview(run) | packed | {"notices": notices, "block": block}
 
 
 def _describe_fault(fault: Window) -> list[object]:
     """Return the kind, the target, the start and the end of a fault, and its name if it was aimed at a role."""
     names = [name_role_fault(fault.kind, fault.role)] if fault.role else []
-    return [fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s), *names]
+    return [fault.kind, fault.target, _round_to_tick(fault.start_s), _round_to_tick(fault.end_s), *names]
 
 
-def _about(run: StoredRun) -> dict[str, Any]:
+def _build_overview(run: StoredRun) -> dict[str, Any]:
     data = RunData(run.results.directory)
-    faults = fault_windows(run.tables, run.duration_s)
+    faults = list_fault_windows(run.tables, run.duration_s)
     # Building a timeline imports every system, so the stored one is preferred.
     is_stored = run.number == 0 and bool(data.answer.timeline.segments)
     cuts_s = (data.answer.timeline if is_stored else read_timeline(run.tables)).cuts_s
@@ -146,29 +148,29 @@ def _about(run: StoredRun) -> dict[str, Any]:
     folder = run.results.directory
     if folder.suffix == ".partial":
         # A study writes its pages before its folder gets the final name.
-        folder = folder.with_name(StagedFolder.final_name(folder))
-    reason = ["feitian", "why", _from_here(folder), *(["--run", str(run.number)] if run.number else [])]
+        folder = folder.with_name(StagedFolder.derive_final_name(folder))
+    why_command = ["feitian", "why", _from_here(folder), *(["--run", str(run.number)] if run.number else [])]
     return {
         "name": data.name,
         "question": data.question,
         "seed": data.seed,
         "run": "" if is_alone else " ".join([*run.finished_run.variant, f"run {run.finished_run.number}"]),
         "digest": run.finished_run.digest,
-        "expectations": _expectations(run),
-        "why": shlex.join(reason),
-        "duration": _instant(run.duration_s),
+        "expectations": _list_expectations(run),
+        "why": shlex.join(why_command),
+        "duration": _round_to_tick(run.duration_s),
         "machines": list(run.machines),
         "zones": list(run.zones.items()),
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
         "faults": [_describe_fault(fault) for fault in faults],
-        "cuts": [_instant(time_s) for time_s in cuts_s[1:]] if len(cuts_s) <= MAX_SEGMENTS else [],
-        "alarms": _alarms(run),
-        "plots": [_plot(curves) for curves in curves_of(run)],
+        "cuts": [_round_to_tick(time_s) for time_s in cuts_s[1:]] if len(cuts_s) <= MAX_SEGMENTS else [],
+        "alarms": _list_alarms(run),
+        "plots": [_plot(curves) for curves in build_curves(run)],
     }
 
 
-def _expectations(run: StoredRun) -> list[dict[str, Any]]:
+def _list_expectations(run: StoredRun) -> list[dict[str, Any]]:
     """Return the results of the expectations for this run's variant. Each covers all runs of the variant."""
     summary = run.results.document
     for point in summary.get("points", ()):
@@ -180,7 +182,7 @@ def _expectations(run: StoredRun) -> list[dict[str, Any]]:
     ]
 
 
-def _instant(time_s: float) -> float:
+def _round_to_tick(time_s: float) -> float:
     """Round a time to the resolution of the packed columns."""
     return round(time_s * TICKS_PER_S) / TICKS_PER_S
 
@@ -190,18 +192,18 @@ def _from_here(path: Path) -> str:
     return str(path.absolute()) if relative.startswith("..") else relative
 
 
-def _alarms(run: StoredRun) -> list[list[Any]]:
+def _list_alarms(run: StoredRun) -> list[list[Any]]:
     """Return the rule, subject, start and end of each alarm. The end is None if the alarm is still firing."""
     try:
-        over = run.rows("shennong.alarm_resolved", "time_s", "rule", "subject", "fired_s")
-        fired = run.rows("shennong.alarm_fired", "time_s", "rule", "subject", "fired_s")
+        resolved = run.list_rows("shennong.alarm_resolved", "time_s", "rule", "subject", "fired_s")
+        fired = run.list_rows("shennong.alarm_fired", "time_s", "rule", "subject", "fired_s")
     except NotRecorded:
         return []
-    ends = {row[1:]: _instant(row[0]) for row in over}
-    return [[row[1], row[2], _instant(row[0]), ends.get(row[1:])] for row in fired]
+    ends = {row[1:]: _round_to_tick(row[0]) for row in resolved}
+    return [[row[1], row[2], _round_to_tick(row[0]), ends.get(row[1:])] for row in fired]
 
 
-def _view(view: View, packer: Packer) -> dict[str, Any]:
+def _pack_view(view: View, packer: Packer) -> dict[str, Any]:
     choices = []
     for label, changes in view.choices.items():
         # Samples share their times.
@@ -210,10 +212,10 @@ def _view(view: View, packer: Packer) -> dict[str, Any]:
             {
                 "label": label,
                 "maximum": int(changes.values.max(initial=0)),
-                "places": packer.integers(changes.places),
-                "instants": packer.seconds(times_s),
-                "which": packer.integers(which),
-                "values": packer.integers(changes.values),
+                "places": packer.pack_integers(changes.places),
+                "instants": packer.pack_seconds(times_s),
+                "which": packer.pack_integers(which),
+                "values": packer.pack_integers(changes.values),
             }
         )
     texts = {name: getattr(view, name) for name in ("id", "title", "about", "unit", "note")}
@@ -221,7 +223,7 @@ def _view(view: View, packer: Packer) -> dict[str, Any]:
 
 
 def _plot(curves: Curves) -> dict[str, Any]:
-    def numbers(values: Any) -> list[float | None]:
+    def round_values(values: Any) -> list[float | None]:
         is_shown = np.isfinite(values) & ((values > 0) | (not curves.is_log))
         return [float(f"{value:.7g}") if shown else None for value, shown in zip(values, is_shown, strict=True)]
 
@@ -232,7 +234,7 @@ def _plot(curves: Curves) -> dict[str, Any]:
         "isLog": curves.is_log,
         "times": np.round(curves.times_s, 6).tolist(),
         "series": [
-            {"label": label, "tone": tones.get(label), "values": numbers(values)}
+            {"label": label, "tone": tones.get(label), "values": round_values(values)}
             for label, values in curves.values.items()
         ],
     }

@@ -22,19 +22,19 @@ from werkzeug.exceptions import HTTPException
 from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 
 from feitian_sim.dayu.config import Answer
-from feitian_sim.experiments.rollouts.rollout import Source, apply, last_plan, load_rollout
+from feitian_sim.experiments.rollouts.rollout import Source, apply, list_last_planned_batches, load_rollout
 from feitian_sim.experiments.runs.progress import Progress
 from feitian_sim.experiments.studies.result import Render
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.errors import FeitianError
-from feitian_sim.report.console.gate import gate_document
-from feitian_sim.report.console.page import html
+from feitian_sim.report.console.gate import build_gate_document
+from feitian_sim.report.console.page import render_html
 
 HOST = "127.0.0.1"
 _HEADERS = {"Cache-Control": "no-store", "X-Frame-Options": "DENY", "X-Content-Type-Options": "nosniff"}
 
 
-def new_token() -> str:
+def generate_token() -> str:
     """A random, unguessable token."""
     return secrets.token_hex(12)
 
@@ -53,9 +53,9 @@ class _Operator:
     def run(self) -> ResponseReturnValue:
         with self._answering:
             steered = load_rollout(self._source)
-            return gate_document(steered, last_plan(self._source, steered.kept))
+            return build_gate_document(steered, list_last_planned_batches(self._source, steered.kept))
 
-    def status(self) -> ResponseReturnValue:
+    def serve_status(self) -> ResponseReturnValue:
         return {"digest": load_rollout(self._folder).kept.digest, "progress": self._done_ratio}
 
     def answer(self) -> ResponseReturnValue:
@@ -77,15 +77,15 @@ class _Operator:
         self._done_ratio = progress.done_ratio
 
 
-def application(source: Source, render: Render | None, token: str) -> Flask:
+def create_application(source: Source, render: Render | None, token: str) -> Flask:
     """The web application for a rollout that has started."""
     app = Flask(__name__, static_folder=None)
     # Reject other host names, to prevent DNS rebinding.
     app.config.update(TRUSTED_HOSTS=[HOST, "localhost"], MAX_CONTENT_LENGTH=1024)
-    operator, page = _Operator(source, render), html(None)
+    operator, page = _Operator(source, render), render_html(None)
     app.add_url_rule("/", "page", lambda: page)
     app.add_url_rule("/run", view_func=operator.run)
-    app.add_url_rule("/status", view_func=operator.status)
+    app.add_url_rule("/status", view_func=operator.serve_status)
     app.add_url_rule("/answer", view_func=operator.answer, methods=["POST"])
 
     @app.before_request
@@ -124,7 +124,7 @@ class _QuietHandler(WSGIRequestHandler):
         """Log nothing: the page polls each second."""
 
 
-def server_on(opened: socket.socket, app: Flask) -> BaseWSGIServer:
+def create_wsgi_server(opened: socket.socket, app: Flask) -> BaseWSGIServer:
     """A WSGI server for an application on a listening socket."""
     port = opened.getsockname()[1]
     return make_server(HOST, port, app, threaded=True, request_handler=_QuietHandler, fd=opened.fileno())

@@ -12,10 +12,10 @@ from itertools import pairwise
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import blocks, peek
+from feitian_sim.kernel.measures.columns import peek, split_into_blocks
 from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
-from feitian_sim.report.data.series import Floats, hold_latest, window_of
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
+from feitian_sim.report.data.series import Floats, hold_latest, locate_windows
 
 #: The time in which copies run is divided into at least this many windows, however short it is.
 _MIN_COPY_WINDOWS = 10
@@ -23,7 +23,7 @@ _MIN_COPY_WINDOWS = 10
 
 def _sample_times_s(run: Tables, windows: Floats) -> Floats:
     """Return the times of a run's samples, with both ends of ``windows``; ``windows`` if it has no samples."""
-    times_s = run.column("hardware.traffic", "time_s")
+    times_s = run.read_column("hardware.traffic", "time_s")
     return np.union1d(times_s[times_s < windows[-1] - 1e-6], windows[[0, -1]]) if len(times_s) else windows
 
 
@@ -33,9 +33,11 @@ def align_to_samples(run: Tables, windows: Floats) -> Floats:
     return np.unique(times_s[np.searchsorted((times_s[:-1] + times_s[1:]) / 2, windows)])
 
 
-def operation_rate(run: Tables, done: Mapping[str, Column], progress: Mapping[str, Column], windows: Floats) -> Floats:
+def measure_operation_rate(
+    run: Tables, done: Mapping[str, Column], progress: Mapping[str, Column], windows: Floats
+) -> Floats:
     """Return the bytes per second in each window, given successful operations and their rows of ``pangu.progress``."""
-    faults_s = np.concatenate([run.column("faults.started", "time_s"), run.column("faults.ended", "time_s")])
+    faults_s = np.concatenate([run.read_column("faults.started", "time_s"), run.read_column("faults.ended", "time_s")])
     times_s = np.union1d(_sample_times_s(run, windows), faults_s[faults_s < windows[-1] - 1e-6])
     totals = _sum_finished(done, times_s)
     if progress:
@@ -47,7 +49,7 @@ def operation_rate(run: Tables, done: Mapping[str, Column], progress: Mapping[st
 def copy_rate(run: Tables, purpose: str, windows: Floats) -> Floats:
     """Return the bytes per second in each window that moved for a purpose of ``hardware.transferred``."""
     times_s = _sample_times_s(run, windows)
-    if samples := rows(run.columns("hardware.transferred"), purpose=purpose):
+    if samples := select_rows(run.columns("hardware.transferred"), purpose=purpose):
         times_s = np.union1d(times_s, samples["time_s"])
         return _differentiate(times_s, hold_latest(samples["time_s"], samples["bytes"], times_s + 1e-10), windows)
     return _differentiate(times_s, np.zeros(len(times_s)), windows)
@@ -60,7 +62,7 @@ def fit_windows_to_copies(run: Tables, purposes: Sequence[str], cuts_s: Sequence
     """
     active: list[Interval] = []
     for purpose in purposes:
-        if totals := rows(run.columns("hardware.transferred"), purpose=purpose):
+        if totals := select_rows(run.columns("hardware.transferred"), purpose=purpose):
             has_moved = np.diff(totals["bytes"]) > 0
             active += zip(
                 totals["time_s"][:-1][has_moved].tolist(), totals["time_s"][1:][has_moved].tolist(), strict=True
@@ -82,8 +84,8 @@ def _sum_finished(facts: Mapping[str, Column], times_s: Floats) -> Floats:
     amounts = np.zeros(len(times_s))
     if facts:
         ends_s, sizes = peek(facts, "time_s"), peek(facts, "size_bytes")
-        for block in blocks(len(ends_s)):
-            amounts += np.bincount(window_of(ends_s[block], times_s) + 1, sizes[block], len(times_s))
+        for block in split_into_blocks(len(ends_s)):
+            amounts += np.bincount(locate_windows(ends_s[block], times_s) + 1, sizes[block], len(times_s))
     return np.cumsum(amounts)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-from feitian_sim.report.data.machine_views import DOWN, OFF, STATES, Category, Changes, states
+from feitian_sim.report.data.machine_views import DOWN, OFF, STATES, Category, Changes, trace_states
 from feitian_sim.report.data.stored_run import StoredRun
 
 
@@ -29,7 +29,7 @@ def read_worst_moment(folder: Path) -> ClusterSnapshot | None:
     if not run.servers:
         return None
     # The machines of clients follow the servers.
-    all_changes = states(run)
+    all_changes = trace_states(run)
     is_server = all_changes.places < len(run.servers)
     changes = Changes(all_changes.places[is_server], all_changes.times_s[is_server], all_changes.values[is_server])
     time_s = find_worst_time(changes)

@@ -1,6 +1,6 @@
 """The curves of a run: its facts, reduced to the numbers that are drawn.
 
-Figures and the page read :class:`RunCurves`. The console and trace files read :func:`curves_of`.
+Figures and the page read :class:`RunCurves`. The console and trace files read :func:`build_curves`.
 """
 
 from __future__ import annotations
@@ -19,30 +19,30 @@ from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
 from feitian_sim.experiments.runs.run_folder import open_stored_tables
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome, find_workload_requests
-from feitian_sim.kernel.measures.columns import blocks, peek, row_count, select
+from feitian_sim.kernel.measures.columns import count_rows, peek, select, split_into_blocks
 from feitian_sim.kernel.measures.incident import Effect, Trigger
-from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
+from feitian_sim.kernel.measures.metric import Column, Durations, Tables, select_rows
 from feitian_sim.kernel.measures.plugin_metrics import PluginSample, describe_plugin_metric, is_count
 from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
-from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, fit_windows_to_copies, operation_rate
+from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, fit_windows_to_copies, measure_operation_rate
 from feitian_sim.report.data.latencies import Dots, place_dots, place_value_dots, trace_percentiles
-from feitian_sim.report.data.machine_views import STATES, Changes, states
+from feitian_sim.report.data.machine_views import STATES, Changes, trace_states
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.series import (
     Floats,
     Series,
     add_sampling_error,
-    counts,
+    compute_edges,
+    compute_window_maxima,
+    compute_window_peaks,
+    count_per_window,
     divide_evenly,
-    edges,
     find_cuts_s,
     hold_latest,
-    peaks,
+    locate_windows,
     step_series,
-    window_largest,
-    window_of,
 )
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, round_window_s
@@ -158,7 +158,7 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
     windows = _divide_run(run, _RATE_WINDOWS)
     # By the totals: short jobs may fall between all samples.
     for resource in dict.fromkeys(usage["resource"][usage["wanted_seconds"] > 0]) if usage else ():
-        samples = rows(usage, resource=resource)
+        samples = select_rows(usage, resource=resource)
         used, capacity = (
             np.diff(np.interp(windows, np.append(0.0, samples["time_s"]), np.append(0.0, samples[column])))
             for column in ("used_seconds", "capacity_seconds")
@@ -168,17 +168,17 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
         windows = _fit_sampled_bins(run, curves.triggers)
         for name, purpose in _JOB_PURPOSES.items():
             curves.job_rates[name] = step_series(windows, [copy_rate(run, purpose, windows)])
-    for name in sorted(set(run.column(PluginSample.kind, "name").tolist())):
+    for name in sorted(set(run.read_column(PluginSample.kind, "name").tolist())):
         curves.recorded[name] = _trace_recorded(run, name, curves.triggers)
         if not is_count(name):
-            recorded = rows(run.columns(PluginSample.kind), name=name)
+            recorded = select_rows(run.columns(PluginSample.kind), name=name)
             curves.recorded_dots[name] = place_value_dots(Series(recorded["time_s"], recorded["value"]), run.duration_s)
     return curves
 
 
 def _divide_run(run: Tables, count: int) -> Floats:
     """Return the edges of about ``count`` windows of a round width, or of the width that the caller has chosen."""
-    return edges(run.duration_s, round_window_s(run.duration_s, count))
+    return compute_edges(run.duration_s, round_window_s(run.duration_s, count))
 
 
 def fit_bins(duration_s: float, count: int, triggers: Sequence[Trigger], sorted_times_s: Floats | None = None) -> Floats:
@@ -207,7 +207,7 @@ def _find_bin_cuts_s(duration_s: float, triggers: Sequence[Trigger], sorted_time
 
 def _divide_at_cuts(cuts_s: Floats, count: int) -> Floats:
     width_s = round_window_s(cuts_s[-1], count)
-    return divide_evenly(cuts_s, width_s) if CHOSEN_WINDOW_S.get() is None else edges(cuts_s[-1], width_s)
+    return divide_evenly(cuts_s, width_s) if CHOSEN_WINDOW_S.get() is None else compute_edges(cuts_s[-1], width_s)
 
 
 def list_histogram_cuts_s(run: Tables) -> list[float]:
@@ -247,12 +247,12 @@ def _trace_recorded(run: Tables, name: str, triggers: Sequence[Trigger]) -> Seri
 
     A duration describes one event, so it has a gap in a bin without any. Any other value holds until the next.
     """
-    samples = rows(run.columns(PluginSample.kind), name=name)
+    samples = select_rows(run.columns(PluginSample.kind), name=name)
     windows = fit_bins(run.duration_s, _FINE_WINDOWS, triggers, np.sort(samples["time_s"]))
-    sums = counts(samples["time_s"], windows, samples["value"])
+    sums = count_per_window(samples["time_s"], windows, samples["value"])
     if is_count(name):
         return step_series(windows, [np.cumsum(sums)])
-    numbers = counts(samples["time_s"], windows)
+    numbers = count_per_window(samples["time_s"], windows)
     means = sums / np.where(numbers > 0, numbers, np.nan)
     if describe_plugin_metric(name)[1] != "s":
         filled = np.flatnonzero(numbers)
@@ -282,7 +282,9 @@ def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests)
 
 def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Series:
     """Return the steps of how many requests of the mask ``chosen`` ended per second in each window."""
-    ended = counts(requests.end_s[chosen], windows, None if requests.weight is None else requests.weights(chosen))
+    ended = count_per_window(
+        requests.end_s[chosen], windows, None if requests.weight is None else requests.select_weights(chosen)
+    )
     return step_series(windows, [ended / np.diff(windows)])
 
 
@@ -312,7 +314,7 @@ def trace_repair(run: Tables) -> Series:
 def _confine_rates(windows: Floats, rates: Floats, start_s: float, end_s: float) -> Series:
     """Return steps in which the bytes of the windows around ``start_s`` and ``end_s`` move only between these times."""
     steps_s = np.union1d(windows, np.clip([start_s, end_s], windows[0], windows[-1]))
-    window = window_of(steps_s[:-1], windows)
+    window = locate_windows(steps_s[:-1], windows)
     active_ratios = (np.diff(np.clip(windows, start_s, end_s)) / np.diff(windows))[window]
     is_active = (steps_s[:-1] >= start_s) & (steps_s[:-1] < end_s)
     confined = np.divide(rates[window] * is_active, active_ratios, out=rates[window], where=active_ratios > 0)
@@ -325,13 +327,13 @@ def _trace_bytes(run: Tables, load: str, rate_bins: Floats, triggers: Sequence[T
     If most bytes belong to requests that are brief beside a bin, they count with their answers, in ``rate_bins``. Longer
     requests show their progress, which is known only at the samples and at the faults.
     """
-    done = rows(with_bins(run, rate_bins).columns(_OPERATION), load=load, ok=True)
+    done = select_rows(with_bins(run, rate_bins).columns(_OPERATION), load=load, ok=True)
     if done and _are_brief(done, round_window_s(run.duration_s, _FINE_WINDOWS) / 2):
         moved = _measure_answered_bytes_per_s(done, rate_bins)
         return add_sampling_error(step_series(rate_bins, [moved]), done, "size_bytes")
     windows = _fit_sampled_bins(run, triggers)
-    done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
-    moved = operation_rate(run, done, rows(run.columns("pangu.progress"), load=load), windows)
+    done = select_rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
+    moved = measure_operation_rate(run, done, select_rows(run.columns("pangu.progress"), load=load), windows)
     return add_sampling_error(step_series(windows, [moved]), done, "size_bytes")
 
 
@@ -346,14 +348,14 @@ def _measure_answered_bytes_per_s(done: Mapping[str, Column], windows: Floats) -
     ends_s = peek(done, "time_s")
     sizes = peek(done, "size_bytes")
     totals = np.zeros(len(windows) - 1)
-    for block in blocks(row_count(done)):
-        totals += counts(ends_s[block], windows, sizes[block])
+    for block in split_into_blocks(count_rows(done)):
+        totals += count_per_window(ends_s[block], windows, sizes[block])
     return totals / np.diff(windows)
 
 
 def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequests, windows: Floats) -> None:
     simulated = run.total(_OPERATION + BIN_SUFFIX, "simulated", load=load)
-    if (durations := requests.latency(requests.open_end_s >= run.warmup_s)) is not None:
+    if (durations := requests.measure_latency(requests.open_end_s >= run.warmup_s)) is not None:
         curves.latencies[load] = Quantiles.of(durations, simulated)
     del durations  # Arrays of millions of requests are released as soon as possible.
     percentiles = trace_percentiles(requests, windows, curves.triggers)
@@ -381,21 +383,21 @@ class Curves:
     is_log: bool = False
 
 
-def curves_of(run: StoredRun) -> list[Curves]:
+def build_curves(run: StoredRun) -> list[Curves]:
     """Return the plots of a run, with plots of failures and damage first. All-zero plots are omitted."""
-    found: list[Curves] = []
+    plots: list[Curves] = []
     shortfalls = read_shortfalls(run.tables)
     for source in _SOURCES:
         if find_shortfall(shortfalls, *_SHOWN.get(source, ())) is not None:
             continue
         with suppress(NotRecorded):
-            found += [
+            plots += [
                 _downsample(curves, run) for curves in source(run) if any(np.nansum(y) for y in curves.values.values())
             ]
-    return sorted(found, key=lambda curves: _FIRST.index(curves.title) if curves.title in _FIRST else len(_FIRST))
+    return sorted(plots, key=lambda curves: _FIRST.index(curves.title) if curves.title in _FIRST else len(_FIRST))
 
 
-def _edges(run: StoredRun) -> Floats:
+def _choose_window_edges(run: StoredRun) -> Floats:
     count = sum(len(requests.rows) for requests in run.requests) // _WINDOW_REQUESTS
     return np.linspace(0, run.duration_s, min(max(count, _MIN_WINDOWS), _MAX_WINDOWS) + 1)
 
@@ -405,13 +407,13 @@ def _downsample(curves: Curves, run: StoredRun) -> Curves:
         return curves
     edges = np.linspace(0, run.duration_s, _MAX_POINTS + 1)
     values = {
-        label: np.fmax(window_largest(curves.times_s, y, edges), hold_latest(curves.times_s, y, edges[:-1]))
+        label: np.fmax(compute_window_maxima(curves.times_s, y, edges), hold_latest(curves.times_s, y, edges[:-1]))
         for label, y in curves.values.items()
     }
     return Curves(curves.title, curves.unit, edges[:-1], values, curves.is_log)
 
 
-def _levels(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
+def _build_running_counts(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
     """Build running counts from ``steps``, which maps each label to the times and sizes of its changes."""
     times_s = np.unique(np.concatenate([[0.0], *(at_s for at_s, _ in steps.values())]))
     values = {
@@ -421,7 +423,7 @@ def _levels(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
     return Curves(title, "", times_s, values)
 
 
-def _in_category(changes: Changes, category: int) -> tuple[Floats, Floats]:
+def _list_category_steps(changes: Changes, category: int) -> tuple[Floats, Floats]:
     """Return when the number of machines in ``category`` changes, and by how much."""
     is_in = (changes.values == category).astype(np.float64)
     was_in = np.where(np.diff(changes.places, prepend=-1) == 0, np.roll(is_in, 1), 0)
@@ -429,13 +431,13 @@ def _in_category(changes: Changes, category: int) -> tuple[Floats, Floats]:
     return changes.times_s[moves], (is_in - was_in)[moves]
 
 
-def _machines(run: StoredRun) -> Iterator[Curves]:
-    changes = states(run)
-    steps = {STATES[code].label: _in_category(changes, code) for code in range(len(STATES) - 1, 0, -1)}
-    yield _levels("Machines in trouble", {label: moves for label, moves in steps.items() if len(moves[0])})
+def _trace_machines(run: StoredRun) -> Iterator[Curves]:
+    changes = trace_states(run)
+    steps = {STATES[code].label: _list_category_steps(changes, code) for code in range(len(STATES) - 1, 0, -1)}
+    yield _build_running_counts("Machines in trouble", {label: moves for label, moves in steps.items() if len(moves[0])})
 
 
-def _requests(run: StoredRun) -> Iterator[Curves]:
+def _trace_requests(run: StoredRun) -> Iterator[Curves]:
     triggers = list_triggers(run.tables)
     served: dict[str, Series] = {}
     failed: dict[str, Series] = {}
@@ -483,12 +485,14 @@ def _count_in_flight(requests: LoadRequests, edges: Floats) -> Floats:
     ended = ~requests.in_flight
     end_s = requests.end_s[ended]
     if requests.weight is not None:
-        return counts(end_s, edges, requests.weights(ended) * requests.compute_durations_s(ended)) / np.diff(edges)
+        return count_per_window(
+            end_s, edges, requests.select_weights(ended) * requests.compute_durations_s(ended)
+        ) / np.diff(edges)
     steps = np.append(np.ones(len(requests.start_s)), -np.ones(len(end_s)))
-    return peaks(np.append(requests.start_s, end_s), steps, edges)
+    return compute_window_peaks(np.append(requests.start_s, end_s), steps, edges)
 
 
-def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:
+def _split_by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:
     """Split a table of samples into one curve per label."""
     at_s = np.unique(times_s)
     return at_s, {
@@ -497,10 +501,10 @@ def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, 
     }
 
 
-def _storage(run: StoredRun) -> Iterator[Curves]:
+def _trace_storage(run: StoredRun) -> Iterator[Curves]:
     at_s, levels = trace_redundancy(run.tables).thin()
     short = {f"{level} missing": chunks for level, chunks in levels.items()}
-    is_coded = run.columns("pangu.space", "coded_bytes")[0].any()
+    is_coded = run.get_columns("pangu.space", "coded_bytes")[0].any()
     yield Curves(_SHORT_STRIPES if is_coded else _SHORT_CHUNKS, "", at_s, short)
     edges = choose_copy_windows(run.tables, ["repair", "move"])
     # A piece is made of several others: much more is read than is restored.
@@ -511,58 +515,58 @@ def _storage(run: StoredRun) -> Iterator[Curves]:
     yield Curves("Repair traffic", "B/s", edges[:-1], {label: y for label, y in rates.items() if y.any()})
 
 
-def _alarms(run: StoredRun) -> Iterator[Curves]:
-    fired_s, rules = run.columns("shennong.alarm_fired", "time_s", "rule")
-    over_s, over_rules = run.columns("shennong.alarm_resolved", "time_s", "rule")
+def _trace_alarms(run: StoredRun) -> Iterator[Curves]:
+    fired_s, rules = run.get_columns("shennong.alarm_fired", "time_s", "rule")
+    resolved_s, resolved_rules = run.get_columns("shennong.alarm_resolved", "time_s", "rule")
     steps = {}
     for rule in dict.fromkeys(rules.tolist()):
-        up_s, down_s = fired_s[rules == rule], over_s[over_rules == rule] if len(over_s) else over_s
+        up_s, down_s = fired_s[rules == rule], resolved_s[resolved_rules == rule] if len(resolved_s) else resolved_s
         steps[rule] = np.append(up_s, down_s), np.append(np.ones(len(up_s)), -np.ones(len(down_s)))
-    yield _levels("Alarms firing", steps)
+    yield _build_running_counts("Alarms firing", steps)
 
 
-def _versions(run: StoredRun) -> Iterator[Curves]:
-    first = dict(run.rows("dayu.role_listed", "role", "version"))
+def _trace_versions(run: StoredRun) -> Iterator[Curves]:
+    first = dict(run.list_rows("dayu.role_listed", "role", "version"))
     running: dict[tuple[str, str], str] = {}
     steps: dict[str, list[tuple[float, int]]] = {}
-    for time_s, machine, role, version, error in run.rows(
+    for time_s, machine, role, version, error in run.list_rows(
         "dayu.installed", "time_s", "machine", "role", "version", "error"
     ):
-        now = "" if error or version == first.get(role) else f"{role.partition('.')[0]} {version}"
-        for label, step in ((running.get((machine, role), ""), -1), (now, 1)):
+        new_label = "" if error or version == first.get(role) else f"{role.partition('.')[0]} {version}"
+        for label, step in ((running.get((machine, role), ""), -1), (new_label, 1)):
             if label:
                 steps.setdefault(label, []).append((time_s, step))
-        running[machine, role] = now
-    as_arrays = {label: np.array(found, dtype=np.float64) for label, found in steps.items()}
-    yield _levels(
+        running[machine, role] = new_label
+    as_arrays = {label: np.array(label_steps, dtype=np.float64) for label, label_steps in steps.items()}
+    yield _build_running_counts(
         "Processes with a new version", {label: (array[:, 0], array[:, 1]) for label, array in as_arrays.items()}
     )
 
 
-def _jobs(run: StoredRun) -> Iterator[Curves]:
-    at_s, waiting, running = run.columns("fuxi.queue", "time_s", "instances_waiting", "instances_running")
+def _trace_jobs(run: StoredRun) -> Iterator[Curves]:
+    at_s, waiting, running = run.get_columns("fuxi.queue", "time_s", "instances_waiting", "instances_running")
     values = {"running": running.astype(np.float64), "waiting": waiting.astype(np.float64)}
     yield Curves("Instances of jobs", "", at_s, values)
 
 
-def _network(run: StoredRun) -> Iterator[Curves]:
-    at_s, carried = _by_label(*run.columns("hardware.traffic", "time_s", "link_class", "bytes"))
+def _trace_network(run: StoredRun) -> Iterator[Curves]:
+    at_s, carried = _split_by_label(*run.get_columns("hardware.traffic", "time_s", "link_class", "bytes"))
     rates = {label: np.diff(y) / np.diff(at_s) for label, y in carried.items()}
     yield Curves("Traffic by class of link", "B/s", at_s[:-1], {label: y for label, y in rates.items() if y.any()})
 
 
 _SOURCES: tuple[Callable[[StoredRun], Iterator[Curves]], ...] = (
-    _machines,
-    _versions,
-    _storage,
-    _alarms,
-    _requests,
-    _jobs,
-    _network,
+    _trace_machines,
+    _trace_versions,
+    _trace_storage,
+    _trace_alarms,
+    _trace_requests,
+    _trace_jobs,
+    _trace_network,
 )
 #: The values that a source's curves would show. It has none if a run withholds one of them.
 _SHOWN: Mapping[Callable[[StoredRun], Iterator[Curves]], tuple[str, ...]] = {
-    _storage: COPY_TIMES,
-    _requests: THROUGHPUTS,
-    _network: (*COPY_TIMES, *THROUGHPUTS),
+    _trace_storage: COPY_TIMES,
+    _trace_requests: THROUGHPUTS,
+    _trace_network: (*COPY_TIMES, *THROUGHPUTS),
 }

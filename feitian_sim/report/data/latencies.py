@@ -14,10 +14,10 @@ import numpy as np
 
 from feitian_sim.experiments.answer.requests import find_latency_times_s, measure_in_bins
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome, classify_outcomes
-from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.columns import split_into_blocks
 from feitian_sim.kernel.measures.incident import Trigger
 from feitian_sim.kernel.measures.metric import Column, Floats
-from feitian_sim.report.data.series import BAND_ERRORS, Series, window_of
+from feitian_sim.report.data.series import BAND_ERRORS, Series, locate_windows
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
@@ -72,7 +72,7 @@ def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[Requ
             # Block by block, which bounds the memory. The result is that of thinning out all rows at once.
             parts = [
                 thin_out(block.start + np.flatnonzero(outcomes[block] == outcome), count)
-                for block in blocks(len(outcomes))
+                for block in split_into_blocks(len(outcomes))
             ]
             kept = locate(thin_out(np.concatenate(parts), count))
             order = np.argsort(kept.x, kind="stable")
@@ -147,7 +147,7 @@ def trace_percentiles(requests: LoadRequests, windows: Floats, triggers: Sequenc
     is_sampled = requests.simulated is not None and np.sum(requests.simulated) < np.sum(simulated) - 0.5
     row_windows = None
     if is_sampled:
-        row_windows = window_of(find_latency_times_s(requests, slice(None), triggers), windows)
+        row_windows = locate_windows(find_latency_times_s(requests, slice(None), triggers), windows)
         simulated = np.bincount(row_windows, requests.simulated, len(measured)).astype(np.float64)
     curves = {}
     for percent, field in _FIELDS.items():
@@ -185,7 +185,7 @@ def _estimate_rank_error(requests: LoadRequests, row_windows: Column, count: int
         latency_s = requests.compute_durations_s(is_inside)
         # As in Durations.with_failures.
         np.maximum(latency_s, np.max(latency_s, where=~failed, initial=0.0), out=latency_s, where=failed)
-        repeats = requests.weights(is_inside).astype(np.float64)
+        repeats = requests.select_weights(is_inside).astype(np.float64)
         excess = max(0.0, float(np.sum(repeats**2 / requests.simulated[is_inside] - repeats)))
         half = BAND_ERRORS * np.sqrt(share * (1 - share) * excess) / np.sum(repeats)
         low_s[window] = _find_ranked(latency_s, repeats, share - half)

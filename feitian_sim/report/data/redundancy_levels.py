@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.data.series import Floats, window_of
+from feitian_sim.report.data.series import Floats, locate_windows
 
 #: A thinned curve has this many windows of equal width, divided further by as many of equal numbers of changes.
 _WINDOWS = 250
@@ -34,7 +34,7 @@ class RedundancyLevels(NamedTuple):
             return self
         shares = np.linspace(0, 1, _WINDOWS + 1)
         edges_s = np.union1d(np.quantile(self.times_s, shares), shares * self.times_s[-1])
-        windows = window_of(self.times_s, edges_s)
+        windows = locate_windows(self.times_s, edges_s)
         lasts = np.flatnonzero(np.diff(windows, append=len(edges_s)))
         firsts = np.append(0, lasts[:-1] + 1)
         peaks = [np.lexsort((chunks, windows))[lasts] for chunks in (self.total, *self.chunks.values())]
@@ -44,11 +44,11 @@ class RedundancyLevels(NamedTuple):
 
 def trace_redundancy(run: Tables) -> RedundancyLevels:
     """Return the curves of a run; they have no points without Pangu."""
-    restored_s = run.column("pangu.at_risk", "since_s")[run.column("pangu.at_risk", "groups") == 0]
+    restored_s = run.read_column("pangu.at_risk", "since_s")[run.read_column("pangu.at_risk", "groups") == 0]
     # A sample at the instant of a fault may precede it, so the changes go last.
     sources = {"pangu.redundancy": "time_s", "pangu.redundancy_changed": "since_s"}
-    times_s = np.unique(np.concatenate([restored_s, *(run.column(kind, time) for kind, time in sources.items())]))
-    max_missing = max(int(run.column(kind, "missing").max(initial=0)) for kind in sources)
+    times_s = np.unique(np.concatenate([restored_s, *(run.read_column(kind, time) for kind, time in sources.items())]))
+    max_missing = max(int(run.read_column(kind, "missing").max(initial=0)) for kind in sources)
     counts = np.zeros((max_missing + 1, len(times_s)))
     for kind, time in sources.items():
         if columns := run.columns(kind):

@@ -58,7 +58,7 @@ class RunData:
     @cached_property
     def quantities(self) -> tuple[Quantity, ...]:
         """The rows of the summary, one per metric and statistic."""
-        return tuple(_quantity(row, self._summary.get("runs", 1)) for row in self._summary.get("metrics", ()))
+        return tuple(_read_quantity(row, self._summary.get("runs", 1)) for row in self._summary.get("metrics", ()))
 
     @cached_property
     def expectations(self) -> tuple[Verdict, ...]:
@@ -103,7 +103,7 @@ class RunData:
     @cached_property
     def duration_s(self) -> float:
         """Simulated duration of each run."""
-        return _seconds(self.scenario["duration"])
+        return _parse_seconds(self.scenario["duration"])
 
     @cached_property
     def warmup_s(self) -> float:
@@ -111,7 +111,7 @@ class RunData:
         found = self.folder / "runs" / "base" / "run=0000" / "summary.json"
         if self.scenario.get("warmup_rule") == "mser-5" and found.is_file():
             return float(read_document(found)["warmup_s"])
-        return _seconds(self.scenario.get("warmup", "0s"))
+        return _parse_seconds(self.scenario.get("warmup", "0s"))
 
     @cached_property
     def runs(self) -> tuple[Tables, ...]:
@@ -165,7 +165,7 @@ def read_document(path: Path) -> dict[str, Any]:
     return document
 
 
-def _quantity(row: Mapping[str, Any], run_count: int) -> Quantity:
+def _read_quantity(row: Mapping[str, Any], run_count: int) -> Quantity:
     interval = row.get("interval")
     return Quantity(
         metric=str(row["name"]),
@@ -188,5 +188,5 @@ def _parse_yaml(text: str) -> Any:
     return YAML(typ="safe", pure=True).load(text)
 
 
-def _seconds(text: str) -> float:
+def _parse_seconds(text: str) -> float:
     return parse_duration(text) / SECOND

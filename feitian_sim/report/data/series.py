@@ -55,7 +55,7 @@ class Series:
         return float(self.x[min(active[-1] + 1, len(self.x) - 1)]) if len(active) else 0.0
 
 
-def edges(duration_s: float, window_s: float) -> Floats:
+def compute_edges(duration_s: float, window_s: float) -> Floats:
     """Window edges from 0 to the duration; the last window may be shorter."""
     count = max(1, int(np.ceil(duration_s / window_s - 1e-9)))
     return np.append(np.arange(count) * window_s, duration_s)
@@ -131,31 +131,31 @@ def divide_evenly(cuts_s: Floats, width_s: float) -> Floats:
     return np.concatenate([*parts, cuts_s[-1:]])
 
 
-def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
+def count_per_window(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
     """Count the timestamps that fall in each window, each as often as its entry in ``weights``."""
     return np.histogram(times_s, bins=window_edges, weights=weights)[0].astype(np.float64)
 
 
-def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
+def compute_window_peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
     """Return each window's peak of a counter that changes by ``steps``. On ties, decreases apply first."""
     order = np.lexsort((steps, times_s))
     times_s, levels = times_s[order], np.cumsum(steps[order])
     highest = hold_latest(times_s, levels, window_edges[:-1])
-    np.maximum.at(highest, window_of(times_s, window_edges), levels)
+    np.maximum.at(highest, locate_windows(times_s, window_edges), levels)
     return highest
 
 
-def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
+def locate_windows(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
     """Return the window index of each timestamp. The end of the run belongs to the last window."""
     index = np.searchsorted(window_edges, times_s, side="right") - 1
     return np.clip(index, 0, len(window_edges) - 2).astype(np.int64)
 
 
-def window_largest(times_s: Floats, values: Floats, window_edges: Floats) -> Floats:
+def compute_window_maxima(times_s: Floats, values: Floats, window_edges: Floats) -> Floats:
     """Return the maximum of the non-negative ``values`` in each window, or NaN for an empty window."""
-    found = np.full(len(window_edges) - 1, -1.0)
-    np.maximum.at(found, window_of(times_s, window_edges), values)
-    return np.where(found < 0, np.nan, found)
+    maxima = np.full(len(window_edges) - 1, -1.0)
+    np.maximum.at(maxima, locate_windows(times_s, window_edges), values)
+    return np.where(maxima < 0, np.nan, maxima)
 
 
 def hold_latest(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> Floats:
@@ -166,7 +166,7 @@ def hold_latest(times_s: Floats, values: Floats, at_s: Floats, before: float = 0
     return np.where(index >= 0, values[np.maximum(index, 0)].astype(np.float64), before)
 
 
-def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
+def compute_median_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     """Combine runs into a median series with a min-max band. Fewer than ``MIN_BAND_RUNS`` have no band."""
     if len(runs) == 1:
         return Series(x, runs[0])
@@ -181,7 +181,7 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:
     """Convert per-window values to a step curve that extends to the end of the last window."""
-    return over_runs(windows, [np.append(values, values[-1]) for values in runs])
+    return compute_median_over_runs(windows, [np.append(values, values[-1]) for values in runs])
 
 
 def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -> Series:
@@ -195,14 +195,14 @@ def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -
         return steps
     amounts = rows[amount].astype(np.float64)
     variances = amounts**2 * np.maximum(1 / rows["simulated"] - 1 / rows["weight"], 0.0)
-    window = window_of(rows["time_s"], steps.x)
+    window = locate_windows(rows["time_s"], steps.x)
     totals = np.bincount(window, amounts, len(steps.x) - 1)
     errors = np.sqrt(np.bincount(window, variances, len(totals))) / np.where(totals > 0, totals, np.inf)
     half = BAND_ERRORS * steps.y * np.append(errors, errors[-1])
     return replace(steps, low=np.maximum(steps.y - half, 0.0), high=steps.y + half)
 
 
-def mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
+def compute_mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     """Combine runs of non-negative values into their mean, with its 95 % interval by Student's t.
 
     A run that is NaN at a point is left out there. A mean of fewer than ``MIN_BAND_RUNS`` runs has no interval.
@@ -231,7 +231,7 @@ def average_steps(runs: Sequence[Series]) -> Series:
     times_s = np.unique(np.concatenate([run.x for run in runs]))
     times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
     values = [hold_latest(run.x, run.y, times_s) for run in runs]
-    mean = mean_over_runs(times_s, values)
+    mean = compute_mean_over_runs(times_s, values)
     bounds = [hold_latest(run.x, run.is_bound, times_s) for run in runs if run.is_bound is not None]
     if not bounds:
         return mean
@@ -241,7 +241,7 @@ def average_steps(runs: Sequence[Series]) -> Series:
 def hold_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:
     """Combine each run's (times, values) into one series. A value holds until the next sample of its run."""
     at_s = np.unique(np.concatenate([also_at_s, *(times_s for times_s, _ in samples)]))
-    return over_runs(at_s, [hold_latest(times_s, values, at_s) for times_s, values in samples])
+    return compute_median_over_runs(at_s, [hold_latest(times_s, values, at_s) for times_s, values in samples])
 
 
 def downsample_curve(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
@@ -257,6 +257,6 @@ def downsample_curve(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, 
     return x[kept], y[kept]
 
 
-def natural_order(name: str) -> tuple[str | int, ...]:
+def compute_natural_key(name: str) -> tuple[str | int, ...]:
     """Sort key by which ``r2`` comes before ``r10``."""
     return tuple(int(part) if place % 2 else part for place, part in enumerate(re.split(r"(\d+)", name)))

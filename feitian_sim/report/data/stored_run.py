@@ -20,7 +20,7 @@ from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column, read_columns
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.report.data.series import natural_order
+from feitian_sim.report.data.series import compute_natural_key
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
@@ -88,27 +88,27 @@ class StoredRun:
             )
             raise ScenarioError(f"--from is {format_seconds(from_s)}: it must be before {end}")
 
-    def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
+    def get_columns(self, kind: str, *names: str) -> tuple[Column, ...]:
         """Return the named columns of a fact table, or empty columns if no fact of ``kind`` was recorded.
 
         Raises NotRecorded if a column is missing from the table.
         """
-        found = self.facts.get(kind)
-        if not found:
+        table = self.facts.get(kind)
+        if not table:
             return tuple(np.zeros(0) for _ in names)
-        missing = [name for name in names if name not in found]
+        missing = [name for name in names if name not in table]
         if missing:
             raise NotRecorded(f"The table {kind} has no column {missing[0]}, so the result is older: {_AGAIN}.")
-        return tuple(found[name] for name in names)
+        return tuple(table[name] for name in names)
 
-    def rows(self, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
-        """The same as :meth:`columns`, row by row."""
-        return zip(*(column.tolist() for column in self.columns(kind, *names)), strict=True)
+    def list_rows(self, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
+        """The same as :meth:`get_columns`, row by row."""
+        return zip(*(column.tolist() for column in self.get_columns(kind, *names)), strict=True)
 
     @cached_property
     def requests(self) -> list[RequestRows]:
         """The ended requests of each workload."""
-        return FactLookup(self.finished_run.folder, self.facts).requests()
+        return FactLookup(self.finished_run.folder, self.facts).list_requests()
 
     def find_workloads(self, cuts_s: Sequence[float]) -> Iterator[tuple[str, LoadRequests]]:
         """Yield the name and the requests of each row of the table of workloads. Histograms are divided at ``cuts_s``."""
@@ -117,26 +117,26 @@ class StoredRun:
     @cached_property
     def roles(self) -> dict[str, list[str]]:
         """The machines of each role."""
-        return {role: machines.split() for role, machines in self.rows("hardware.role_placed", "role", "machines")}
+        return {role: machines.split() for role, machines in self.list_rows("hardware.role_placed", "role", "machines")}
 
     @cached_property
     def servers(self) -> list[str]:
         """The names of the servers in rack order, including servers that join during the run."""
         kinds = ("hardware.disk_use", "hardware.machine_switched_off")
-        names = sorted({name for kind in kinds for (name,) in self.rows(kind, "machine")}, key=natural_order)
+        names = sorted({name for kind in kinds for (name,) in self.list_rows(kind, "machine")}, key=compute_natural_key)
         zone_of = {rack: index for index, racks in enumerate(self.zones.values()) for rack in racks}
         return sorted(names, key=lambda name: zone_of.get(name.partition("/")[0], 0))
 
     @cached_property
     def zones(self) -> dict[str, list[str]]:
         """The racks of each zone; empty without zones."""
-        return {zone: racks.split() for zone, racks in self.rows("hardware.zone_installed", "zone", "racks")}
+        return {zone: racks.split() for zone, racks in self.list_rows("hardware.zone_installed", "zone", "racks")}
 
     @cached_property
     def machines(self) -> dict[str, int]:
         """The index of each machine: the servers, then the machines of clients."""
         others = {name for names in self.roles.values() for name in names}.difference(self.servers)
-        return {name: place for place, name in enumerate((*self.servers, *sorted(others, key=natural_order)))}
+        return {name: place for place, name in enumerate((*self.servers, *sorted(others, key=compute_natural_key)))}
 
     @cached_property
     def racks(self) -> dict[str, list[int]]:
@@ -146,15 +146,15 @@ class StoredRun:
             found.setdefault(name.partition("/")[0], []).append(place)
         return found
 
-    def places_named(self, text: str) -> list[int]:
+    def list_named_machines(self, text: str) -> list[int]:
         """Return the indices of the machines named in ``text``, directly or via a component, address, rack or zone."""
-        found: dict[int, None] = {}
+        indices: dict[int, None] = {}
         for name in _BETWEEN_NAMES.split(text):
             rack, _, rest = name.removeprefix("//").partition("/")
             place = self.machines.get(f"{rack}/{rest.partition('/')[0]}")
             around = [index for inner in self.zones.get(rack, (rack,)) for index in self.racks.get(inner, ())]
-            found.update(dict.fromkeys(around if place is None else (place,)))
-        return list(found)
+            indices.update(dict.fromkeys(around if place is None else (place,)))
+        return list(indices)
 
 
 def is_routine(run: StoredRun, kind: str) -> bool:

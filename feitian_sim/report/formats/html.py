@@ -138,7 +138,7 @@ def fill_template(template: str, **values: Any) -> str:
 
 def inline_svg(drawing: Drawing) -> str:
     """The figure's SVG as an element of a page: no prolog, no namespaces, and ids that only this figure uses."""
-    text = drawing.image("svg").decode("utf-8")
+    text = drawing.render_image("svg").decode("utf-8")
     text = text[text.index("<svg") :]
     text = re.sub(r"<metadata>.*?</metadata>", "", text, flags=re.DOTALL)
     text = re.sub(r'\sxmlns(:\w+)?="[^"]*"', "", text)

@@ -20,12 +20,12 @@ from typing import Any, BinaryIO, NamedTuple
 
 import numpy as np
 
-from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.experiments.answer.triggers import list_fault_windows
 from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
-from feitian_sim.experiments.results.confinement import child, output_file
+from feitian_sim.experiments.results.confinement import join_child, open_output_file
 from feitian_sim.kernel import SECOND, EnvironmentFailure, Unfinished
 from feitian_sim.kernel.measures.incident import Period, Trigger
-from feitian_sim.report.data.curves import curves_of
+from feitian_sim.report.data.curves import build_curves
 from feitian_sim.report.data.run_data import read_timeline
 from feitian_sim.report.data.stored_run import StoredRun, is_routine
 
@@ -77,14 +77,14 @@ def write_trace(
     Raises EnvironmentFailure.
     """
     check_installed()
-    path = output or child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
+    path = output or join_child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
     sources = (
-        _faults(run),
-        _states(run),
-        _requests(run, from_s, to_s),
-        _facts(run, from_s, to_s),
-        _lifetimes(recording),
-        _calls(recording),
+        _list_fault_slices(run),
+        _list_state_slices(run),
+        _list_request_slices(run, from_s, to_s),
+        _list_fact_slices(run, from_s, to_s),
+        _list_lifetime_slices(recording),
+        _list_call_slices(recording),
     )
     from_ns, to_ns = from_s * SECOND, to_s * SECOND
     slices = [
@@ -96,33 +96,35 @@ def write_trace(
     # Stable: at one instant a call is made before it arrives.
     slices.sort(key=lambda slice_: slice_.start_ns)
     values = 0
-    with output_file(path) as file:
+    with open_output_file(path) as file:
         writer = _Writer(file)
         for group in (*_GROUPS, *run.machines):
             writer.group(group)
         for slice_ in slices:
             writer.slice(slice_)
-        for group, name, times_s, numbers in _counters(run):
+        for group, name, times_s, numbers in _list_counters(run):
             is_kept = (times_s >= from_s) & (times_s <= to_s) & np.isfinite(numbers)
             for time_s, number in zip(times_s[is_kept].tolist(), numbers[is_kept].tolist(), strict=True):
-                writer.counter(group, name, _ns(time_s), number)
+                writer.write_counter(group, name, _convert_to_ns(time_s), number)
             values += int(is_kept.sum())
         writer.flush()
     flows = sum(slice_.flow < 0 for slice_ in slices)
     return Exported(path, len(run.machines), dict(Counter(slice_.category for slice_ in slices)), flows, values)
 
 
-def _ns(time_s: float) -> int:
+def _convert_to_ns(time_s: float) -> int:
     return round(time_s * SECOND)
 
 
-def _faults(run: StoredRun) -> Iterator[_Slice]:
-    for fault in fault_windows(run.tables, run.duration_s):
-        end_ns = None if fault.is_permanent else _ns(fault.end_s)
-        yield _Slice(_ns(fault.start_s), end_ns, _FAULTS, fault.kind, "fault", f"{fault.kind} {fault.target}", {})
+def _list_fault_slices(run: StoredRun) -> Iterator[_Slice]:
+    for fault in list_fault_windows(run.tables, run.duration_s):
+        end_ns = None if fault.is_permanent else _convert_to_ns(fault.end_s)
+        yield _Slice(
+            _convert_to_ns(fault.start_s), end_ns, _FAULTS, fault.kind, "fault", f"{fault.kind} {fault.target}", {}
+        )
 
 
-def _states(run: StoredRun) -> Iterator[_Slice]:
+def _list_state_slices(run: StoredRun) -> Iterator[_Slice]:
     """Yield the triggers, and the periods of each system on a track for each state."""
     timeline = read_timeline(run.tables)
     spans: list[tuple[str, str, Trigger | Period]] = [
@@ -131,49 +133,57 @@ def _states(run: StoredRun) -> Iterator[_Slice]:
     ]
     for track, name, span in spans:
         yield _Slice(
-            _ns(span.start_s), None if span.end_s is None else _ns(span.end_s), _CLUSTER, track, "state", name, {}
+            _convert_to_ns(span.start_s),
+            None if span.end_s is None else _convert_to_ns(span.end_s),
+            _CLUSTER,
+            track,
+            "state",
+            name,
+            {},
         )
 
 
-def _fields(run: StoredRun, kind: str, rows: Any) -> Iterator[dict[str, Any]]:
+def _read_fields(run: StoredRun, kind: str, rows: Any) -> Iterator[dict[str, Any]]:
     """Yield the fields of the given rows of a fact table, each with its id for ``feitian why``."""
     columns = run.facts[kind]
     for row, *values in zip(rows.tolist(), *(column[rows].tolist() for column in columns.values()), strict=True):
         yield {"fact": f"{kind}:{row}", **dict(zip(columns, values, strict=True))}
 
 
-def _requests(run: StoredRun, from_s: float, to_s: float) -> Iterator[_Slice]:
+def _list_request_slices(run: StoredRun, from_s: float, to_s: float) -> Iterator[_Slice]:
     for load, kind, rows in run.requests:
-        start_s, end_s = run.columns(kind, "start_s", "time_s")
-        for fields in _fields(run, kind, rows[(end_s[rows] >= from_s) & (start_s[rows] <= to_s)]):
-            start_ns, end_ns = _ns(fields.pop("start_s")), _ns(fields.pop("time_s"))
+        start_s, end_s = run.get_columns(kind, "start_s", "time_s")
+        for fields in _read_fields(run, kind, rows[(end_s[rows] >= from_s) & (start_s[rows] <= to_s)]):
+            start_ns, end_ns = _convert_to_ns(fields.pop("start_s")), _convert_to_ns(fields.pop("time_s"))
             yield _Slice(start_ns, end_ns, _LOADS, load, "request", fields.get("op", kind), fields)
-    for load, what, kind, start_s, count in run.rows(Unfinished.kind, "load", "what", "ends_as", "start_s", "count"):
+    for load, what, kind, start_s, count in run.list_rows(Unfinished.kind, "load", "what", "ends_as", "start_s", "count"):
         if load:
-            yield _Slice(_ns(start_s), None, _LOADS, load, "request", what or kind, {"count": count})
+            yield _Slice(_convert_to_ns(start_s), None, _LOADS, load, "request", what or kind, {"count": count})
 
 
-def _facts(run: StoredRun, from_s: float, to_s: float) -> Iterator[_Slice]:
+def _list_fact_slices(run: StoredRun, from_s: float, to_s: float) -> Iterator[_Slice]:
     names = list(run.machines)
     for kind, columns in run.facts.items():
         if is_routine(run, kind):
             continue
         place_field = next((name for name in _PLACE_FIELDS if name in columns), None)
-        for fields in _fields(run, kind, np.flatnonzero((columns["time_s"] >= from_s) & (columns["time_s"] <= to_s))):
-            places = run.places_named(str(fields[place_field])) if place_field else []
+        for fields in _read_fields(
+            run, kind, np.flatnonzero((columns["time_s"] >= from_s) & (columns["time_s"] <= to_s))
+        ):
+            places = run.list_named_machines(str(fields[place_field])) if place_field else []
             group, track = (names[places[0]], "facts") if len(places) == 1 else (_CLUSTER, kind.partition(".")[0])
-            time_ns = _ns(fields.pop("time_s"))
+            time_ns = _convert_to_ns(fields.pop("time_s"))
             yield _Slice(time_ns, time_ns, group, track, "fact", kind, fields)
 
 
-def _lifetimes(recording: CallRecording) -> Iterator[_Slice]:
+def _list_lifetime_slices(recording: CallRecording) -> Iterator[_Slice]:
     for (machine, role, incarnation), (version, lifetime) in recording.lives.items():
         name = f"{role} {version}".rstrip()
         yield _Slice(lifetime.start_ns, lifetime.end_ns, machine, role, "process", name, {"incarnation": incarnation})
 
 
-def _calls(recording: CallRecording) -> Iterator[_Slice]:
-    def at(stay: Stay, category: str, method: str, arguments: dict[str, Any], flow: int) -> _Slice:
+def _list_call_slices(recording: CallRecording) -> Iterator[_Slice]:
+    def create_slice(stay: Stay, category: str, method: str, arguments: dict[str, Any], flow: int) -> _Slice:
         # The incarnations of a process share a track.
         process = stay.process.partition("#")[0].partition("@")[0]
         arguments["error"] = stay.error
@@ -189,21 +199,21 @@ def _calls(recording: CallRecording) -> Iterator[_Slice]:
         )
 
     for number, call in recording.calls.items():
-        yield at(call.caller, "call", call.method, {"to": call.address}, number if call.server else 0)
+        yield create_slice(call.caller, "call", call.method, {"to": call.address}, number if call.server else 0)
         if call.server is not None:
-            yield at(call.server, "serve", call.method, {"from": call.caller.machine}, -number)
+            yield create_slice(call.server, "serve", call.method, {"from": call.caller.machine}, -number)
 
 
-def _counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
+def _list_counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
     """Yield the track group, name, times and values of each Perfetto counter."""
-    for curves in curves_of(run):
+    for curves in build_curves(run):
         unit = f" ({curves.unit})" if curves.unit else ""
         for label, values in curves.values.items():
             yield _CLUSTER, f"{curves.title}: {label}{unit}", curves.times_s, values
     for kind, place in (("hardware.machine_use", "machine"), ("pangu.short_chunks", "server")):
         columns = run.facts.get(kind, {})
         rows_of: dict[str, list[int]] = {}
-        for row, (machine,) in enumerate(run.rows(kind, place)):
+        for row, (machine,) in enumerate(run.list_rows(kind, place)):
             rows_of.setdefault(machine, []).append(row)
         for machine, rows in rows_of.items():
             for name in (name for name in columns if name not in ("time_s", place) and not name.endswith("_seconds")):
@@ -245,10 +255,10 @@ class _Writer:
         if lanes and lanes[0][0] < slice_.start_ns:
             uuid = heapq.heappop(lanes)[1]
         else:
-            uuid = self._child(slice_.group, slice_.track).uuid
+            uuid = self._add_child_track(slice_.group, slice_.track).uuid
         # Facts of one instant share a track.
         heapq.heappush(lanes, (inf if slice_.end_ns is None else slice_.end_ns - (slice_.category == "fact"), uuid))
-        event = self._event(
+        event = self._add_event(
             slice_.start_ns, uuid, self._types.TYPE_INSTANT if is_instant else self._types.TYPE_SLICE_BEGIN
         )
         event.name = slice_.name
@@ -257,47 +267,47 @@ class _Writer:
             (event.flow_ids if slice_.flow > 0 else event.terminating_flow_ids).append(abs(slice_.flow))
         for name, value in slice_.arguments.items():
             if value != "":
-                event.debug_annotations.add(name=name, **_annotation(value))
+                event.debug_annotations.add(name=name, **_encode_annotation(value))
         if slice_.end_ns is not None and not is_instant:
-            self._event(slice_.end_ns, uuid, self._types.TYPE_SLICE_END)
+            self._add_event(slice_.end_ns, uuid, self._types.TYPE_SLICE_END)
 
-    def counter(self, group: str, name: str, time_ns: int, value: float) -> None:
+    def write_counter(self, group: str, name: str, time_ns: int, value: float) -> None:
         """Write a value of a counter."""
         if (group, name) not in self._counters:
-            track = self._child(group, name)
+            track = self._add_child_track(group, name)
             track.counter.SetInParent()
             self._counters[group, name] = track.uuid
-        self._event(time_ns, self._counters[group, name], self._types.TYPE_COUNTER).double_counter_value = value
+        self._add_event(time_ns, self._counters[group, name], self._types.TYPE_COUNTER).double_counter_value = value
 
     def flush(self) -> None:
         """Write the buffered packets. A trace is a sequence of packets, so traces can be concatenated."""
         self._file.write(self._trace.SerializeToString())
         self._trace = self._messages.Trace()
 
-    def _packet(self, **fields: int) -> Any:
+    def _add_packet(self, **fields: int) -> Any:
         if len(self._trace.packet) >= _PACKETS_AT_ONCE:
             self.flush()
         return self._trace.packet.add(trusted_packet_sequence_id=1, **fields)
 
     def _track(self) -> Any:
         self._tracks += 1
-        track = self._packet().track_descriptor
+        track = self._add_packet().track_descriptor
         track.uuid = self._tracks
         return track
 
-    def _child(self, group: str, name: str) -> Any:
+    def _add_child_track(self, group: str, name: str) -> Any:
         parent = self.group(group)
         track = self._track()
         track.parent_uuid, track.name = parent, name
         return track
 
-    def _event(self, time_ns: int, uuid: int, sort: int) -> Any:
-        event = self._packet(timestamp=time_ns).track_event
+    def _add_event(self, time_ns: int, uuid: int, sort: int) -> Any:
+        event = self._add_packet(timestamp=time_ns).track_event
         event.track_uuid, event.type = uuid, sort
         return event
 
 
-def _annotation(value: Any) -> dict[str, Any]:
+def _encode_annotation(value: Any) -> dict[str, Any]:
     if isinstance(value, bool):
         return {"bool_value": value}
     if isinstance(value, int):

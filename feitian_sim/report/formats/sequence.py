@@ -16,14 +16,14 @@ from math import inf
 from pathlib import Path
 from typing import NamedTuple
 
-from feitian_sim.experiments.answer.triggers import fault_windows, list_triggers
+from feitian_sim.experiments.answer.triggers import list_fault_windows, list_triggers
 from feitian_sim.experiments.replay.message_recording import CLIENT_ROLE, MAX_MESSAGES, Message, MessageRecording, Process
 from feitian_sim.experiments.replay.repetition import Repetition, repeat_run
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.report.data.series import natural_order
+from feitian_sim.report.data.series import compute_natural_key
 from feitian_sim.report.data.stored_run import StoredRun
 
 #: Characters that Mermaid or Markdown may take for syntax. A colon is harmless before a space or a digit.
@@ -131,7 +131,9 @@ def _choose_window(stored: StoredRun, selection: Selection) -> tuple[int, int]:
     """Return the first and the last nanosecond of the window. It lasts one second unless both are given."""
     from_s = selection.from_s
     if from_s is None:
-        first_fault_s = min((window.start_s for window in fault_windows(stored.tables, stored.duration_s)), default=0.0)
+        first_fault_s = min(
+            (window.start_s for window in list_fault_windows(stored.tables, stored.duration_s)), default=0.0
+        )
         is_before_end = first_fault_s < min(stored.duration_s, inf if selection.to_s is None else selection.to_s)
         from_s = first_fault_s if is_before_end else max(0.0, min(selection.to_s or inf, stored.duration_s) - 1)
     to_s = from_s + 1 if selection.to_s is None else selection.to_s
@@ -144,7 +146,7 @@ def _check_names(selection: Selection, recording: MessageRecording) -> None:
     for role in selection.roles:
         if not any(_is_within(known, role, ".") for known in roles):
             raise ScenarioError(f"no process with messages has the role {role!r}; the roles are: {', '.join(roles)}")
-    machines = sorted({process.machine for process in recording.processes.values()}, key=natural_order)
+    machines = sorted({process.machine for process in recording.processes.values()}, key=compute_natural_key)
     for machine in selection.machines:
         if not any(_is_within(known, machine, "/") for known in machines):
             examples = ", ".join(machines[:8])
@@ -199,7 +201,7 @@ def _list_omissions(recording: MessageRecording, chosen: set[str], repetition: R
 
 def _list_triggers(stored: StoredRun, recording: MessageRecording, participants: Sequence[Process]) -> Iterator[_Note]:
     """Yield the starts and ends of faults and operations, and the earlier faults that still affect a participant."""
-    windows = fault_windows(stored.tables, stored.duration_s)
+    windows = list_fault_windows(stored.tables, stored.duration_s)
     for trigger in list_triggers(stored.tables):
         start_ns = _to_ns(trigger.start_s)
         end_ns = None if trigger.end_s is None else _to_ns(trigger.end_s)
@@ -207,7 +209,7 @@ def _list_triggers(stored: StoredRun, recording: MessageRecording, participants:
             continue
         key = (trigger.kind, trigger.start_s)
         targets = [window.target for window in windows if (window.kind, window.start_s) == key]
-        places = stored.places_named(" ".join(targets))
+        places = stored.list_named_machines(" ".join(targets))
         affected = [process for process in participants if stored.machines.get(process.machine) in places]
         if recording.covers(start_ns):
             yield _Note(start_ns, recording.fault_positions.get(start_ns, 0) - 0.5, affected, trigger.text)
@@ -242,7 +244,12 @@ def _escape(text: str) -> str:
 
 
 def _order_process(process: Process) -> tuple[object, ...]:
-    return process.role != CLIENT_ROLE, process.role, natural_order(process.machine), natural_order(process.name)
+    return (
+        process.role != CLIENT_ROLE,
+        process.role,
+        compute_natural_key(process.machine),
+        compute_natural_key(process.name),
+    )
 
 
 def _format_participants(participants: Sequence[Process]) -> Iterator[str]:

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
 
-from feitian_sim.experiments.answer.goals import part_of
+from feitian_sim.experiments.answer.goals import parse_subsystem
 from feitian_sim.experiments.results.rollout_history import (
     BatchHistory,
     RolloutHistory,
     format_upgraded_count,
-    rollouts_of,
+    list_rollouts,
 )
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds, pluralize
@@ -25,7 +25,7 @@ INTERVAL_LEGEND = "Values are means over the runs, with the 95 % confidence inte
 
 def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> Iterator[Section]:
     """Yield the rollouts and traces of ``run``, all metrics, the conditions of the runs, and the definitions."""
-    for rollout in rollouts_of(run):
+    for rollout in list_rollouts(run):
         yield _tabulate_rollout(rollout, scope)
     yield _tabulate_traces(run)
     quantities = [quantity for quantity in data.quantities if not quantity.is_idle]
@@ -41,7 +41,7 @@ def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> 
     )
     yield _tabulate_conditions(data, run, run_count)
     # The statistics of a metric share its definition.
-    groups = groupby(quantities, key=lambda quantity: (part_of(quantity.metric), quantity.definition))
+    groups = groupby(quantities, key=lambda quantity: (parse_subsystem(quantity.metric), quantity.definition))
     firsts = [next(group) for _, group in groups]
     yield Table(
         title="Definitions of the metrics",

@@ -73,7 +73,7 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
             racked, "two racks fail", "two_racks_lost.any_loss_ratio", PROBABILITY, "pangu.two_rack_loss_ratio"
         )
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
-        risks = [survey and survey.burst_of(failures) for survey in surveys]
+        risks = [survey and survey.find_burst_risk(failures) for survey in surveys]
         yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", PROBABILITY, "pangu.burst_loss_ratio")
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")
     for level, known in (("disks", surveys), ("servers", surveys), ("racks", racked), ("power_domains", racked)):

@@ -7,7 +7,7 @@ from math import ceil
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import describe_sampling, describe_shared_layout
-from feitian_sim.experiments.results.rollout_history import rollouts_of
+from feitian_sim.experiments.results.rollout_history import list_rollouts
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_warning
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_number, pluralize
@@ -27,7 +27,7 @@ def list_warnings(answer: Answer, run: Tables, values: Mapping[str, float], scop
     if answer.failed_job_count:
         jobs = pluralize(answer.failed_job_count, "job")
         yield create_warning("jobs-failed", f"{jobs} failed{scope}: {answer.job_failure_reasons}")
-    for rollout in rollouts_of(run):
+    for rollout in list_rollouts(run):
         if rollout.paused_s is not None:
             message = f"the rollout of {rollout.what}{scope} was {describe_outcome(rollout)}"
             yield create_warning("rollout-paused", message, subject=rollout.what)

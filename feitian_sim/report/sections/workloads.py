@@ -150,7 +150,7 @@ def _has_phases(answer: Answer, load: LoadResult) -> bool:
 
 def _format_window(stats: WindowStats, *, has_rate: bool, is_estimate: bool) -> Cells:
     def format_latency(field: str) -> str:
-        return format_seconds(stats.latency(field)) if stats.succeeded else _BLANK
+        return format_seconds(stats.get_latency(field)) if stats.succeeded else _BLANK
 
     failed = format_count(stats.errors, is_estimate=is_estimate)
     return Cells(

@@ -10,7 +10,7 @@ from feitian_sim.runtime.invariants.registrations import LeadersServe, NamesLead
 from feitian_sim.runtime.invariants.renewals import CapabilitiesAreRenewed, KeyUpdatesArrive, LeasesAreRenewed
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """Return the invariants of commands, elections, registrations and renewals, ordered with causes before effects."""
     if context.core is None:
         return [CommandsKeepTheirOrder(), RequestsTakeEffectOnce()]

@@ -32,7 +32,7 @@ class _NodeBack(Protocol):
     machine: str
 
 
-def _machine_of(address: str) -> str:
+def _parse_machine_name(address: str) -> str:
     return address.removeprefix("tcp://").rpartition(":")[0]
 
 
@@ -154,7 +154,7 @@ class NamesLeadToServers(EventualInvariant):
             servers = name.servers.split()
             if not servers and core.select_healed(name.candidates):
                 yield Open(service, f"no server of {service} is elected, of {name.candidates}", name.session_ns)
-            wanted = [server for server in servers if _machine_of(server) in core.machines]
+            wanted = [server for server in servers if _parse_machine_name(server) in core.machines]
             for knower, addresses in self._known[service]:
                 self.evaluated += 1
                 listed = addresses.split()

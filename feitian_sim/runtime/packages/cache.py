@@ -94,7 +94,7 @@ class PackageCache:
         self, name: str, place: Deposit, requested_ns: int, context: DownloadContext
     ) -> Generator[Any, Any, None]:
         try:
-            size_bytes = yield from context.source.size_of(name)
+            size_bytes = yield from context.source.fetch_size_bytes(name)
         except (PackageMissing, SourceUnavailable) as error:
             waited_ns = self._datacenter.sim.now - requested_ns
             if isinstance(error, PackageMissing) and waited_ns >= self._settings.missing_ns:
@@ -107,7 +107,7 @@ class PackageCache:
 
     def _on_fetched(self, name: str, place: Deposit, size_bytes: int, ok: bool) -> None:
         self._end_unfinished(name)
-        unpack, pieces = self._settings.unpack, self._settings.pieces_in(size_bytes)
+        unpack, pieces = self._settings.unpack, self._settings.count_pieces(size_bytes)
         unpacked_bytes = int(size_bytes * unpack.ratio)
         if not ok or not unpacked_bytes:
             self._on_unpacked(name, place, pieces, ok)

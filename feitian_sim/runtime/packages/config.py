@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Interval, OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 
@@ -21,7 +21,7 @@ class UnpackConfig(StrictModel):
         "3.15. Source: own measurement, gzip -6 of 514 MB of shared libraries and Python.",
     )
     rate: Annotated[Bandwidth, Basis.MEASURED] = Field(
-        default=written("200MB/s"),
+        default=mark_as_text("200MB/s"),
         gt=0,
         description="Unpacking throughput, in bandwidth units; default 200MB/s. Source: own measurement of the same "
         "with gzip 1.12, 194 MB/s on one core.",
@@ -37,7 +37,7 @@ class SpreadConfig(StrictModel):
         "true. Source: Dragonfly (Alibaba, 2015).",
     )
     piece: Annotated[Size, Times(0.25, 0.5)] = Field(
-        default=written("16MiB"),
+        default=mark_as_text("16MiB"),
         gt=0,
         description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 16MiB. Source: own assumption; Dragonfly has 4 MiB, which is four times as many events.",
@@ -66,7 +66,7 @@ class SpreadConfig(StrictModel):
         "there are replicas.",
     )
     tracker_ttl: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("10m"),
+        default=mark_as_text("10m"),
         gt=0,
         description="Idle time after which a tracker is dropped, in time units; default 10m. "
         "Source: own assumption, far above what a package takes to spread.",
@@ -80,7 +80,7 @@ class OneSourceSpreadConfig(SpreadConfig):
     """
 
     piece: Size = Field(
-        default=written("32MiB"),
+        default=mark_as_text("32MiB"),
         gt=0,
         description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 32MiB. Source: own measurement; at 10 Gbit/s the tracker of 1,000 machines cannot take in the messages "

@@ -92,13 +92,13 @@ class Download:
         self._settings = context.settings
         self._sim = context.endpoint.sim
         self._piece_bytes = self._settings.spread.piece
-        self._count = self._settings.pieces_in(size_bytes)
+        self._count = self._settings.count_pieces(size_bytes)
         self._all = (1 << self._count) - 1
         self._coming = 0
         self._peers_bytes = 0
         # How many trackers have not answered, and the address of the next one.
         self._turn = 0
-        self._tracker = context.peer.tracker_of(package, 0) if self._settings.spread.peers else ""
+        self._tracker = context.peer.choose_tracker(package, 0) if self._settings.spread.peers else ""
         self._is_over = False
 
     def start(self) -> None:
@@ -111,7 +111,7 @@ class Download:
 
     @property
     def _has(self) -> int:
-        return self._context.store.pieces_of(self._package) & self._all
+        return self._context.store.get_stored_pieces(self._package) & self._all
 
     def _fetch_pieces(self) -> Steps:
         """Fetch package blocks one after another, until none is left to fetch."""
@@ -144,7 +144,7 @@ class Download:
                 place = yield endpoint.query(self._tracker, message, settings.call_ns)
             except CallFailed:
                 self._turn = max(self._turn, turn + 1)
-                self._tracker = self._context.peer.tracker_of(self._package, self._turn)
+                self._tracker = self._context.peer.choose_tracker(self._package, self._turn)
             else:
                 return place
         missing = self._all & ~(self._has | self._coming)

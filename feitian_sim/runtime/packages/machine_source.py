@@ -65,10 +65,10 @@ class MachineSource:
         self._address = address
         self._call_ns = call_ns
 
-    def size_of(self, package: str) -> Generator[Any, Any, int]:
+    def fetch_size_bytes(self, package: str) -> Generator[Any, Any, int]:
         """The size of a package in bytes."""
-        found: PackageFound = yield from self._request(FindPackage(package))
-        return found.size_bytes
+        reply: PackageFound = yield from self._request(FindPackage(package))
+        return reply.size_bytes
 
     def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
         """Download a byte range of a package to a disk of this machine."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, compute_ratio
 
 
-def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Metric]:
+def create_package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Metric]:
     """Return the package metrics of a subsystem that publishes ``<subsystem>.package_fetched``.
 
     Two phrases are inserted into the metric definitions: ``since`` names the event that starts a fetch, and ``source``
@@ -16,11 +16,15 @@ def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Me
     fetched = f"{subsystem}.package_fetched"
 
     def measure_fetch_time(tables: Tables) -> Measured:
-        return tables.durations(tables.settled(fetched).get("took_s"), fetched)
+        return tables.collect_durations(tables.select_after_warmup(fetched).get("took_s"), fetched)
 
     def from_peers(tables: Tables) -> Measured:
-        columns = tables.settled(fetched)
-        return ratio(float(np.sum(columns["peers_bytes"])), float(np.sum(columns["size_bytes"]))) if columns else None
+        columns = tables.select_after_warmup(fetched)
+        return (
+            compute_ratio(float(np.sum(columns["peers_bytes"])), float(np.sum(columns["size_bytes"])))
+            if columns
+            else None
+        )
 
     return (
         Metric(

@@ -35,7 +35,7 @@ class PackageStore:
             place = self._places[package] = working[len(self._places) % len(working)].deposit()
         return place
 
-    def pieces_of(self, package: str) -> int:
+    def get_stored_pieces(self, package: str) -> int:
         """Return a bitmask of the package's blocks that are stored on this machine."""
         self._find(package)
         return self._pieces.get(package, 0)

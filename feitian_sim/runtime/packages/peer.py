@@ -32,7 +32,7 @@ class Peer:
         endpoint.serve(SeekPiece, self._seek, settings.need)
         endpoint.serve(SendPiece, self._send, settings.need)
 
-    def tracker_of(self, package: str, turn: int) -> str:
+    def choose_tracker(self, package: str, turn: int) -> str:
         """Return the address of a package's tracker, skipping the first ``turn`` unresponsive candidates."""
         machines = self._datacenter.machines
         return self._settings.address_of(machines[(google_crc32c.value(package.encode()) + turn) % len(machines)].name)
@@ -86,4 +86,4 @@ class Peer:
         send_to_disk(self._datacenter, call, wanted.size_bytes, wanted.into_disk)
 
     def _has(self, wanted: SendPiece) -> bool:
-        return bool(self._store.pieces_of(wanted.package) >> wanted.piece & 1)
+        return bool(self._store.get_stored_pieces(wanted.package) >> wanted.piece & 1)

@@ -50,15 +50,15 @@ class CacheSettings:
     #: A tracker answers a waiting call this long before its deadline.
     margin_ns: int
     #: Pieces of a package that the machines of a rack fetch from other racks at a time; None: any number
-    #: (:func:`imports_at_full_speed`).
+    #: (:func:`count_full_speed_imports`).
     imports: int | None = None
 
-    def pieces_in(self, size_bytes: int) -> int:
+    def count_pieces(self, size_bytes: int) -> int:
         """Return the number of blocks in a package of ``size_bytes``."""
         return -(-size_bytes // self.spread.piece)
 
 
-def imports_at_full_speed(cluster: ClusterConfig) -> int | None:
+def count_full_speed_imports(cluster: ClusterConfig) -> int | None:
     """The number of machines of a rack that can receive from other racks at full speed; None if all can."""
     network, machines = cluster.network, cluster.machines_per_rack
     if not isinstance(network, TreeNetwork):

@@ -23,7 +23,7 @@ class PackageSource(Protocol):
     Both operations raise :class:`PackageMissing` or :class:`SourceUnavailable`.
     """
 
-    def size_of(self, package: str) -> Generator[Any, Any, int]:
+    def fetch_size_bytes(self, package: str) -> Generator[Any, Any, int]:
         """The size of a package in bytes."""
         ...
 

@@ -232,13 +232,13 @@ class Tracker:
         missing = member.missing
         if not missing:
             return NOTHING if self._available or self._may_seed else None
-        if not self._may_seed and not missing & self._available_pieces(member):
+        if not self._may_seed and not missing & self._get_available_pieces(member):
             return None
         answer = self._choose(member, missing)
         self._start(member, answer, now_ns)
         return answer
 
-    def _available_pieces(self, member: _Member) -> int:
+    def _get_available_pieces(self, member: _Member) -> int:
         """Return a bitmask of the package blocks that peers can currently send to ``member``."""
         if self._max_imports is None or self._imports.get(member.rack, 0) < self._max_imports:
             return self._available
@@ -250,7 +250,7 @@ class Tracker:
 
     def _choose(self, member: _Member, missing: int) -> PieceAt:
         """Choose a machine's next package block and its source. The caller guarantees that one exists."""
-        givable = missing & self._available_pieces(member)
+        givable = missing & self._get_available_pieces(member)
         # Machines that request at the same time start with different pieces.
         turn = len(self._in_flight) % self._pieces
         if self._may_seed:

@@ -27,7 +27,7 @@ def send_to_disk(
         on_done=partial(_on_sent, call),
         on_fail=partial(_on_send_failed, call),
     )
-    call.streams(flow)
+    call.mark_streaming(flow)
 
 
 def _on_sent(call: IncomingCall, _: object) -> None:

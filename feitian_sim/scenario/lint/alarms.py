@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
-from feitian_sim.faults.cluster_names import places, process_name
+from feitian_sim.faults.cluster_names import build_places, process_name
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.roles import roles
-from feitian_sim.scenario.source.schema_walk import branches
+from feitian_sim.scenario.roles import assign_roles
+from feitian_sim.scenario.source.schema_walk import list_branches
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
-from feitian_sim.shennong.lint import RULES_PATH, valid_rules
-from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
+from feitian_sim.shennong.lint import RULES_PATH, list_valid_rules
+from feitian_sim.shennong.metric_catalogue import METRICS, get_subject_type
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.truth import BAD_RELEASE
 
@@ -21,24 +21,29 @@ from feitian_sim.shennong.truth import BAD_RELEASE
 _METRIC_KEYS = ("metric", "over", "load")
 
 
-def rules_have_metrics(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_rule_metrics(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that an alarm rule's metrics are reported, and that those it combines describe the same entity."""
-    parts = partial_scenario.scenario.configured()
-    for place, rule in enumerate(valid_rules(partial_scenario)):
+    parts = partial_scenario.scenario.collect_configs()
+    for place, rule in enumerate(list_valid_rules(partial_scenario)):
         named = [(key, getattr(rule, key)) for key in _METRIC_KEYS if hasattr(rule, key)]
         for key, metric in named:
             if metric not in METRICS and not _is_given(metric, parts):
                 known = [*METRICS, *(name for name in GAUGES if _is_given(name, parts))]
-                message = f"no process reports the metric {metric!r}{suggestion(metric, known)}"
-                yield partial_scenario.problem((*RULES_PATH, place, key), message)
-            elif subject_of(metric) not in ("machine", subject_of(rule.metric)):
-                message = f"{metric} is of each {subject_of(metric)}, and {rule.metric} of each {subject_of(rule.metric)}"
-                yield partial_scenario.problem(
+                message = f"no process reports the metric {metric!r}{format_suggestion(metric, known)}"
+                yield partial_scenario.create_problem((*RULES_PATH, place, key), message)
+            elif get_subject_type(metric) not in ("machine", get_subject_type(rule.metric)):
+                message = (
+                    f"{metric} is of each {get_subject_type(metric)}, and {rule.metric} of each "
+                    f"{get_subject_type(rule.metric)}"
+                )
+                yield partial_scenario.create_problem(
                     (*RULES_PATH, place, key), f"{message}: name one of the same, or of machines"
                 )
-        if rule.group == "role" and subject_of(rule.metric) != "process":
-            message = f"{rule.metric} is of each {subject_of(rule.metric)}, which has no role: group by machine or rack"
-            yield partial_scenario.problem((*RULES_PATH, place, "group"), message)
+        if rule.group == "role" and get_subject_type(rule.metric) != "process":
+            message = (
+                f"{rule.metric} is of each {get_subject_type(rule.metric)}, which has no role: group by machine or rack"
+            )
+            yield partial_scenario.create_problem((*RULES_PATH, place, "group"), message)
 
 
 def _is_given(metric: str, parts: Container[str]) -> bool:
@@ -47,33 +52,33 @@ def _is_given(metric: str, parts: Container[str]) -> bool:
     return of in parts and bool(name) and (metric in GAUGES or of not in [system.name for system in SUBSYSTEMS])
 
 
-def rules_have_subjects(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_rule_subjects(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that each rule's ``where`` pattern matches a machine, disk, process, rack or role."""
-    rules = [(place, rule) for place, rule in enumerate(valid_rules(partial_scenario)) if rule.where != "*"]
+    rules = [(place, rule) for place, rule in enumerate(list_valid_rules(partial_scenario)) if rule.where != "*"]
     if not rules or not partial_scenario.is_valid(("cluster",)):
         return
-    running = roles(partial_scenario.scenario)
-    there = places(partial_scenario.scenario.cluster, running)
+    running = assign_roles(partial_scenario.scenario)
+    cluster_places = build_places(partial_scenario.scenario.cluster, running)
     processes = [process_name(role, machine) for role, machines in running.items() for machine in machines]
-    subjects = {"machine": there.machines, "disk": there.disks, "process": processes}
+    subjects = {"machine": cluster_places.machines, "disk": cluster_places.disks, "process": processes}
     for place, rule in rules:
-        names = subjects[subject_of(rule.metric)]
+        names = subjects[get_subject_type(rule.metric)]
         if not any(selects(rule.where, name) for name in names):
             message = (
-                f"{rule.where!r} matches no {subject_of(rule.metric)}; machines are {there.machines[0]} to "
-                f"{there.servers[-1]}, and * stands for any letters"
+                f"{rule.where!r} matches no {get_subject_type(rule.metric)}; machines are "
+                f"{cluster_places.machines[0]} to {cluster_places.servers[-1]}, and * stands for any letters"
             )
-            yield partial_scenario.problem((*RULES_PATH, place, "where"), message)
+            yield partial_scenario.create_problem((*RULES_PATH, place, "where"), message)
 
 
-def rules_detect_known_faults(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_detected_fault_kinds(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that each entry of a rule's ``detects`` is a known kind of fault or a bad release."""
-    kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
-    for place, rule in enumerate(valid_rules(partial_scenario)):
+    kinds = [*(str(branch.tag) for branch in list_branches(FaultConfig)), BAD_RELEASE]
+    for place, rule in enumerate(list_valid_rules(partial_scenario)):
         for number, kind in enumerate(rule.detects):
             if kind not in kinds:
-                message = f"there is no kind of fault {kind!r}{suggestion(kind, kinds)}"
-                yield partial_scenario.problem((*RULES_PATH, place, "detects", number), message)
+                message = f"there is no kind of fault {kind!r}{format_suggestion(kind, kinds)}"
+                yield partial_scenario.create_problem((*RULES_PATH, place, "detects", number), message)
 
 
-ERRORS = (rules_have_metrics, rules_have_subjects, rules_detect_known_faults)
+ERRORS = (check_rule_metrics, check_rule_subjects, check_detected_fault_kinds)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
+from feitian_sim.faults.cluster_names import Places, build_places, parse_machine, parse_rack
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import candidates, select
+from feitian_sim.faults.targets import list_candidates, select
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import SECOND, Simulation, Stream
 from feitian_sim.pangu.config.throttle import Throttle
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Injections of a failure trace.
@@ -28,30 +28,30 @@ class Repairs(NamedTuple):
     end_s: float
     replicas: float
 
-    def until(self, time_s: float) -> float:
+    def estimate_repaired_by(self, time_s: float) -> float:
         """The number of replicas that are repaired by this time."""
         return self.replicas * min(1.0, max(0.0, time_s - self.start_s) / max(self.end_s - self.start_s, 1e-9))
 
 
-def piece_count(scenario: Scenario) -> int:
+def count_dataset_pieces(scenario: Scenario) -> int:
     """Return the number of replicas or erasure-coded fragments in the dataset."""
     pangu = scenario.pangu
-    return pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width if pangu else 0
+    return pangu.scheme.count_groups(estimate_chunk_count(pangu)) * pangu.scheme.width if pangu else 0
 
 
-def foreseen_repairs(scenario: Scenario) -> list[Repairs]:
+def estimate_repairs(scenario: Scenario) -> list[Repairs]:
     """Estimate the repairs after each fault in the non-batched model, assuming repair runs at full capacity."""
-    replicas = piece_count(scenario)
+    replicas = count_dataset_pieces(scenario)
     if scenario.pangu is None or scenario.pangu.dataset is None or not replicas or not scenario.faults:
         return []
-    chunk_bytes = scenario.pangu.dataset.bytes / chunk_count(scenario.pangu)
-    sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
-    found: list[Repairs] = []
+    chunk_bytes = scenario.pangu.dataset.bytes / estimate_chunk_count(scenario.pangu)
+    sim, where = Simulation(scenario.seed), build_places(scenario.cluster, assign_roles(scenario))
+    repairs: list[Repairs] = []
     for number, fault in enumerate(scenario.faults):
         lost = replicas * _estimate_lost_share(fault, scenario, where, sim.stream("estimate", str(number)))
         if lost > 0:
-            found.append(Repairs(*_estimate_repair_span(fault, scenario, lost, chunk_bytes)))
-    return found
+            repairs.append(Repairs(*_estimate_repair_span(fault, scenario, lost, chunk_bytes)))
+    return repairs
 
 
 def _estimate_repair_span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[float, float, float]:
@@ -78,8 +78,8 @@ def _estimate_lost_share(fault: Any, scenario: Any, where: Places, stream: Strea
         return 0.0
     if fault.unit == "role" and _CHUNK_SERVER not in (fault.target.role, fault.target.leader, fault.target.follower):
         return 0.0
-    names = select(fault.target, candidates(fault.target or Target(), fault.unit, where), stream)
-    share = float(bytes_of(names, fault.unit, scenario.cluster) / max(scenario.cluster.capacity_bytes, 1))
+    names = select(fault.target, list_candidates(fault.target or Target(), fault.unit, where), stream)
+    share = float(sum_capacity_bytes(names, fault.unit, scenario.cluster) / max(scenario.cluster.capacity_bytes, 1))
     if fault.at is not None:
         return min(1.0, share)
     if fault.trigger == "trace":
@@ -88,15 +88,15 @@ def _estimate_lost_share(fault: Any, scenario: Any, where: Places, stream: Strea
     return share * estimate_injections(fault, scenario.duration / SECOND)
 
 
-def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float:
+def sum_capacity_bytes(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float:
     """The disk space of these racks, machines or disks."""
     servers = {name: kind.machine for name, kind in cluster.inventory.list_servers()}
     if unit == "disk":
-        machines = [servers[machine_of(name)] for name in names]
+        machines = [servers[parse_machine(name)] for name in names]
         return sum(machine.capacity_bytes / machine.disk_count for machine in machines)
     if unit == "rack":
         racks = dict.fromkeys(names)
-        return sum(machine.capacity_bytes for name, machine in servers.items() if rack_of(name) in racks)
+        return sum(machine.capacity_bytes for name, machine in servers.items() if parse_rack(name) in racks)
     return sum(servers[name].capacity_bytes for name in names if name in servers)
 
 

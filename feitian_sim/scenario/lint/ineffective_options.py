@@ -24,7 +24,7 @@ from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, Read
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.scrub_load import MAX_SHARE, compute_scrub_share
 from feitian_sim.replog.config import ReplogConfig
-from feitian_sim.runtime.option_lint import Rule, ineffective_keys
+from feitian_sim.runtime.option_lint import Rule, check_ineffective_keys
 from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.model import Scenario
@@ -62,7 +62,7 @@ def _never_does(scenario: Scenario, *operations: str) -> bool:
 
     The result is False if another subsystem is configured, since that subsystem may perform any operation.
     """
-    configured = scenario.configured()
+    configured = scenario.collect_configs()
     subsystems = {subsystem.name for subsystem in scenario.subsystems if not subsystem.automatic}
     if scenario.is_batched or (subsystems & configured.keys()) - {"nuwa", "pangu"}:
         return False
@@ -177,6 +177,6 @@ RULES: tuple[Rule[Scenario], ...] = (
 # fmt: on
 
 
-def options_have_an_effect(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_ineffective_options(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warning: a key differs from its default, but the rest of the scenario makes it ineffective."""
-    return ineffective_keys(partial_scenario, RULES, partial_scenario.scenario)
+    return check_ineffective_keys(partial_scenario, RULES, partial_scenario.scenario)

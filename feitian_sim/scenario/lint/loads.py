@@ -9,9 +9,9 @@ from typing import Any
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
-from feitian_sim.runtime.custom_classes import short_kind
+from feitian_sim.runtime.custom_classes import shorten_kind
 from feitian_sim.runtime.subsystem import LoadKind
-from feitian_sim.scenario.load_kinds import KINDS, kind_of
+from feitian_sim.scenario.load_kinds import KINDS, find_load_kind
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.paced_config import Load, ShapedLoad
@@ -54,9 +54,9 @@ def check_load(
     names = load_names(loads)
     scope = LoadScope(cluster, configs, list(zip(names, loads, strict=True)))
     problems = _name_problems(position, names)
-    if (kind := kind_of(load, kinds)) is not None:
-        problems += scope.subsystem_problems(*kind.needs) + load.problems(scope)
-        problems += _directory_problems(load, configs)
+    if (kind := find_load_kind(load, kinds)) is not None:
+        problems += scope.list_subsystem_problems(*kind.needs) + load.problems(scope)
+        problems += _check_load_directory(load, configs)
     return problems
 
 
@@ -78,10 +78,10 @@ def _get_default_name(load: Any) -> str | None:
 
 
 def _get_kind(load: Any) -> str:
-    return short_kind(str(getattr(load, "kind", type(load).__name__)))
+    return shorten_kind(str(getattr(load, "kind", type(load).__name__)))
 
 
-def _directory_problems(load: Load, systems: Collection[str]) -> list[str]:
+def _check_load_directory(load: Load, systems: Collection[str]) -> list[str]:
     """Reject a name that would put the files of a load among those of the platform."""
     name = load.name
     if not load.keeps_files_in or name is None or name == _get_kind(load):

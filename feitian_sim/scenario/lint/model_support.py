@@ -18,7 +18,7 @@ from feitian_sim.workloads.custom import is_controller
 
 def list_batched(scenario: Scenario) -> list[str]:
     """Return the names of the subsystems that use their batched model."""
-    return [name for name, config in scenario.configured().items() if getattr(config, "model", "") == "batched"]
+    return [name for name, config in scenario.collect_configs().items() if getattr(config, "model", "") == "batched"]
 
 
 def list_unsupported(scenario: Scenario) -> dict[KeyPath, str]:
@@ -27,7 +27,7 @@ def list_unsupported(scenario: Scenario) -> dict[KeyPath, str]:
     reasons: dict[KeyPath, str] = {}
     if "fuxi" in batched:
         omitted = resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted_items")(
-            scenario.load, scenario.faults, scenario.operations, sections=scenario.configured()
+            scenario.load, scenario.faults, scenario.operations, sections=scenario.collect_configs()
         )
         reasons |= {path: f"Fuxi's batched model {what}:" for path, what in omitted}
     if "pangu" in batched:
@@ -35,15 +35,15 @@ def list_unsupported(scenario: Scenario) -> dict[KeyPath, str]:
     return {path: f"{reason} {_format_remedy(batched)}" for path, reason in reasons.items()}
 
 
-def models_run_everything(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_model_support(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that the chosen models can run each load, fault and operation."""
     if not partial_scenario.is_valid(("pangu", "model"), ("fuxi", "model"), ("shennong",)):
         return
     for path, message in list_unsupported(partial_scenario.scenario).items():
         section, item, *keys = path
         # Invalid items have been dropped, so the index in the file can be higher.
-        item_path = partial_scenario.items(str(section))[item][0] if isinstance(item, int) else (section, item)
-        yield partial_scenario.problem((*item_path, *keys), message)
+        item_path = partial_scenario.list_items(str(section))[item][0] if isinstance(item, int) else (section, item)
+        yield partial_scenario.create_problem((*item_path, *keys), message)
 
 
 def check_support(scenario: Scenario) -> None:
@@ -90,7 +90,7 @@ def _list_omitted_by_pangu(scenario: Scenario) -> Iterator[tuple[KeyPath, str]]:
         elif kind not in ("read", "write") and not is_controller(load):
             alternative = "state its storage traffic, if any, as loads of the kinds read and write"
             yield ("load", index), f"cannot run {kind}: {alternative} (docs/how-to/full-disks.md), or"
-    for name, config in scenario.configured().items():
+    for name, config in scenario.collect_configs().items():
         if name not in simulated and getattr(config, "commands", None):
             yield (name, "commands"), f"cannot run the commands of {name}: change machines under operations, or"
     kinds = list_simulated_faults(simulated)

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.policy import is_vectorised
 from feitian_sim.scenario.model import Scenario
@@ -83,7 +83,7 @@ def warn_of_slow_placement(scenario: Scenario, parts: Iterable[OwnPart]) -> Iter
     method = "place_many" if pangu.spread is None else "sampling, groups_on or pools"
     fixed_s, per_server_s = _PER_PIECE_S if pangu.spread is None else _PER_PIECE_UNDER_RULE_S
     piece_s = fixed_s + per_server_s * scenario.cluster.server_count
-    all_pieces = pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width
+    all_pieces = pangu.scheme.count_groups(estimate_chunk_count(pangu)) * pangu.scheme.width
     weight = choose_weight(pangu, scenario.cluster, list_absent(scenario)) if scenario.is_batched else 1
     pieces = math.ceil(all_pieces / weight)
     if pieces * scenario.runs * piece_s >= _SLOW_S:

@@ -9,12 +9,12 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from feitian_sim.fuxi.lint import (
-    fuxi_in_cluster,
     has_valid_fuxi,
-    job_workers,
-    offers,
-    service_workers,
-    total_resources,
+    list_job_worker_vectors,
+    list_offers,
+    list_service_workers,
+    resolve_fuxi_config,
+    sum_resources,
 )
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig, apply_share
@@ -23,7 +23,7 @@ from feitian_sim.runtime.lint import KeyPath, format_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 
 
-def groups_admit(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_group_admission(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that every application is admitted by a quota group.
 
     A rejected application never fails, so an expectation that none fails would hold vacuously.
@@ -42,22 +42,22 @@ def groups_admit(partial_scenario: PartialScenario) -> Iterator[Problem]:
             message = f"user {application.user!r} is not among the users of quota group {name!r}"
         else:
             continue
-        yield partial_scenario.problem(where, f"would be rejected: {message}")
+        yield partial_scenario.create_problem(where, f"would be rejected: {message}")
 
 
-def groups_have_room(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_group_maximums(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if a quota group's maximum is too small for one of its application masters or workers."""
-    fuxi, cluster = fuxi_in_cluster(partial_scenario), partial_scenario.scenario.cluster
+    fuxi, cluster = resolve_fuxi_config(partial_scenario), partial_scenario.scenario.cluster
     if fuxi is None or not fuxi.schedule.groups or not has_valid_fuxi(partial_scenario):
         return
     groups = {group.name: group for group in fuxi.schedule.groups}
-    total = total_resources(offers(fuxi, cluster))
+    total = sum_resources(list_offers(fuxi, cluster))
     for where, application, workers in _list_applications(partial_scenario):
         name = _group_of(application, groups)
         maximum = tuple(apply_share(amount, groups[name].maximum) for amount in total)
         if not all(fits(vector, maximum) for vector in (fuxi.master_unit, *workers)):
             share = f"{groups[name].maximum:.3g} of the cluster"
-            yield partial_scenario.problem(
+            yield partial_scenario.create_problem(
                 where, f"waits for ever: quota group {name!r} may have {share}, less than it needs"
             )
 
@@ -80,17 +80,17 @@ class _Submitter(NamedTuple):
 
 def _list_applications(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
     """Yield (key path, submitter, worker resources) for each Fuxi application of workloads and services."""
-    for path, load in partial_scenario.items("load"):
+    for path, load in partial_scenario.list_items("load"):
         yield from _list_load_applications(partial_scenario, path, load)
-    fuxi, odps = fuxi_in_cluster(partial_scenario), partial_scenario.scenario.odps
+    fuxi, odps = resolve_fuxi_config(partial_scenario), partial_scenario.scenario.odps
     assert fuxi is not None, "applications are checked where there is Fuxi"
     dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
-    for path, service, amounts in service_workers(partial_scenario):
-        workers = [dimensions.vector(amounts)] if all(name in dimensions.names for name in amounts) else []
+    for path, service, amounts in list_service_workers(partial_scenario):
+        workers = [dimensions.build_vector(amounts)] if all(name in dimensions.names for name in amounts) else []
         if service != "odps" or odps is None:
             yield path[:1], _Submitter(service), workers
             continue
-        used = [load.project for _, load in partial_scenario.items("load") if load.kind == "odps-queries"]
+        used = [load.project for _, load in partial_scenario.list_items("load") if load.kind == "odps-queries"]
         for name, project in odps.projects.items():
             # projects_have_groups reports a group that does not exist.
             if name in used and (not project.group or project.group in groups):
@@ -108,8 +108,8 @@ def _list_load_applications(
     elif load.kind == "fuxi-jobs":
         for number, choice in enumerate(load.jobs):
             if hasattr(choice.job, "group"):
-                yield (*path, "jobs", number), choice.job, job_workers(partial_scenario, choice.job)
+                yield (*path, "jobs", number), choice.job, list_job_worker_vectors(partial_scenario, choice.job)
 
 
-ERRORS = (groups_admit,)
-WARNINGS = (groups_have_room,)
+ERRORS = (check_group_admission,)
+WARNINGS = (check_group_maximums,)

@@ -11,12 +11,12 @@ from feitian_sim.dayu.plan import Batch, PlanRejected
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, format_key_path, suggestion
+from feitian_sim.runtime.lint import KeyPath, format_key_path, format_suggestion
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, plan_rollouts
-from feitian_sim.scenario.source.validation_errors import problems_of
-from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
+from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, list_dayu_roles, plan_rollouts
+from feitian_sim.scenario.source.validation_errors import convert_errors_to_problems
+from feitian_sim.shennong.metric_catalogue import METRICS, get_subject_type
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import RuleOptions
 
@@ -32,57 +32,58 @@ _SYMPTOMS = {
 }
 
 
-def releases_are_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_releases(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that each release names a configured module and changes only keys read at process start."""
     config = partial_scenario.scenario.dayu
     if config is None or not _sections_are_valid(partial_scenario):
         return
-    modules = dict.fromkeys(role.module for role in dayu_roles(partial_scenario.scenario))
-    configs = partial_scenario.scenario.configured()
+    modules = dict.fromkeys(role.module for role in list_dayu_roles(partial_scenario.scenario))
+    configs = partial_scenario.scenario.collect_configs()
     known = {subsystem.name: subsystem.parameters for subsystem in partial_scenario.scenario.subsystems}
     for place, release in enumerate(config.releases):
         path: KeyPath = ("dayu", "releases", place)
         if release.module not in modules:
-            message = f"there is no module {release.module!r}{suggestion(release.module, modules)}"
-            yield partial_scenario.problem((*path, "module"), message)
+            message = f"there is no module {release.module!r}{format_suggestion(release.module, modules)}"
+            yield partial_scenario.create_problem((*path, "module"), message)
             continue
         allowed = known.get(release.module, ())
         wrong = [key for key in release.parameters if key not in allowed]
         for key in wrong:
-            message = f"a release of {release.module} cannot change {key!r}{suggestion(key, allowed)}"
-            yield partial_scenario.problem((*path, "parameters", key), message)
+            message = f"a release of {release.module} cannot change {key!r}{format_suggestion(key, allowed)}"
+            yield partial_scenario.create_problem((*path, "parameters", key), message)
         if release.parameters and not wrong:
             try:
                 with_parameters(configs[release.module], release.release)
             except ValidationError as error:
                 changed = (*path, "parameters")
-                for problem in problems_of(
-                    partial_scenario.source.part(changed), type(configs[release.module]), error.errors()
+                for problem in convert_errors_to_problems(
+                    partial_scenario.source.extract_part(changed), type(configs[release.module]), error.errors()
                 ):
                     yield Problem(problem.position, problem.message, f"{format_key_path(changed)}.{problem.key}")
 
 
-def strategy_names_roles(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_strategy_roles(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that ``max_unavailable`` names only roles that Dayu installs."""
     config = partial_scenario.scenario.dayu
     if config is None or not config.strategy.max_unavailable or not _sections_are_valid(partial_scenario):
         return
-    names = [role.name for role in dayu_roles(partial_scenario.scenario)]
+    names = [role.name for role in list_dayu_roles(partial_scenario.scenario)]
     for name in config.strategy.max_unavailable:
         if name not in names:
-            yield partial_scenario.problem(
-                ("dayu", "strategy", "max_unavailable", name), f"there is no role {name!r}{suggestion(name, names)}"
+            yield partial_scenario.create_problem(
+                ("dayu", "strategy", "max_unavailable", name),
+                f"there is no role {name!r}{format_suggestion(name, names)}",
             )
 
 
-def rollouts_are_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_rollout_commands(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Report the commands that Dayu would reject."""
     plans = _plan_if_configured(partial_scenario)
     for order, rejected in plans.rejected if plans is not None else ():
-        yield partial_scenario.problem(_place(partial_scenario, order, rejected), str(rejected))
+        yield partial_scenario.create_problem(_place(partial_scenario, order, rejected), str(rejected))
 
 
-def rollouts_have_ended(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_rollout_timing(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warning: an upgrade is requested while the previous one probably still runs, or too late to finish."""
     plans = _plan_if_configured(partial_scenario)
     if plans is None:
@@ -92,7 +93,7 @@ def rollouts_have_ended(partial_scenario: PartialScenario) -> Iterator[Problem]:
             f"Dayu rejects this unless the rollout of dayu.commands[{last.order}] ends early: that takes "
             f"{format_duration(last.min_ns)} at least"
         )
-        yield partial_scenario.problem(("dayu", "commands", order, "at"), message)
+        yield partial_scenario.create_problem(("dayu", "commands", order, "at"), message)
     duration = partial_scenario.scenario.duration
     for rollout in plans.rollouts if partial_scenario.is_valid(("duration",)) else ():
         if rollout not in plans.cut_short and rollout.at_ns + rollout.min_ns >= duration:
@@ -100,10 +101,10 @@ def rollouts_have_ended(partial_scenario: PartialScenario) -> Iterator[Problem]:
                 f"the rollout cannot end in time: it takes {format_duration(rollout.min_ns)} at least, and the "
                 f"simulation lasts {format_duration(duration)}"
             )
-            yield partial_scenario.problem(("dayu", "commands", rollout.order, "at"), message)
+            yield partial_scenario.create_problem(("dayu", "commands", rollout.order, "at"), message)
 
 
-def gates_can_see_defects(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_gate_coverage(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if no Shennong alarm rule can detect a release's defect before the rollout proceeds."""
     plans, config, shennong = (
         _plan_if_configured(partial_scenario),
@@ -132,7 +133,7 @@ def gates_can_see_defects(partial_scenario: PartialScenario) -> Iterator[Problem
                 f"no gate can see an alarm for the defect of {name}, so dayu.strategy.on_alarm will not stop it: "
                 f"add a rule to shennong.rules that watches {metrics[0]} of {release.role or batches[-1].role}"
             )
-            yield partial_scenario.problem(path, message)
+            yield partial_scenario.create_problem(path, message)
             continue
         needed_ns = min((rule.period or shennong.period) + rule.for_ for rule in seeing)
         if batches[0].soak_ns < needed_ns:
@@ -142,7 +143,7 @@ def gates_can_see_defects(partial_scenario: PartialScenario) -> Iterator[Problem
                 f"need {format_duration(needed_ns)} (period + for) to raise an alarm: raise dayu.strategy.{key}"
             )
             written = ("dayu", "strategy", key)
-            yield partial_scenario.problem(written if written in partial_scenario.source.values else path, message)
+            yield partial_scenario.create_problem(written if written in partial_scenario.source.values else path, message)
 
 
 def _has_defect(release: PackageConfig, key: str) -> bool:
@@ -157,7 +158,7 @@ def _can_see(rule: RuleOptions, metrics: Collection[str], batches: Sequence[Batc
         # These may show the defect in other processes of the same machine.
         return True
     subjects = (
-        f"{batch.role}@{machine}" if subject_of(rule.metric) == "process" else machine
+        f"{batch.role}@{machine}" if get_subject_type(rule.metric) == "process" else machine
         for batch in batches
         for machine in batch.machines
     )
@@ -195,5 +196,5 @@ def _place(partial_scenario: PartialScenario, order: int, rejected: PlanRejected
     return path if path in partial_scenario.source.values else ordered
 
 
-ERRORS = (releases_are_possible, strategy_names_roles, rollouts_are_possible)
-WARNINGS = (rollouts_have_ended, gates_can_see_defects)
+ERRORS = (check_releases, check_strategy_roles, check_rollout_commands)
+WARNINGS = (check_rollout_timing, check_gate_coverage)

@@ -8,13 +8,18 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.batched_limits import describe_omissions, list_driven_loads
-from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
+from feitian_sim.scenario.lint.expected_repairs import (
+    PER_PLACEMENT_S,
+    PER_REPAIR_S,
+    count_dataset_pieces,
+    estimate_repairs,
+)
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_load_code import LoadCode
@@ -28,7 +33,7 @@ _PER_REQUEST_S = 0.1e-3
 _PER_INSPECTION_S = 0.1e-3
 
 
-def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_run_time(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if all runs take over ten minutes, and name the largest part and a remedy.
 
     The count leaves out closed loads and traces.
@@ -39,12 +44,12 @@ def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
     try:
         parts_s = dict(_estimate_parts(partial_scenario))
     except OverflowError:
-        yield partial_scenario.problem(("duration",), "a duration or size is too large to estimate the run time")
+        yield partial_scenario.create_problem(("duration",), "a duration or size is too large to estimate the run time")
         return
     runs = scenario.runs * math.prod(
         map(len, filter(None, (*scenario.sweep.values(), scenario.variants, scenario.conditions)))
     )
-    total_s = runs * plain_sum(parts_s.values())
+    total_s = runs * sum_sequentially(parts_s.values())
     if total_s <= _SLOW_S:
         return
     largest = max(parts_s, key=parts_s.__getitem__)
@@ -55,7 +60,7 @@ def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
     minutes = float(f"{total_s / 60:.1g}")
     key = format_key_path(largest)
     message = f"its runs may take about {minutes:,.0f} CPU minutes, with the largest part for {key}; {remedy}"
-    yield partial_scenario.problem(largest, message)
+    yield partial_scenario.create_problem(largest, message)
 
 
 def _estimate_parts(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, float]]:
@@ -66,8 +71,8 @@ def _estimate_parts(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath
     if scenario.shennong is not None:
         yield ("duration",), servers * scenario.duration / scenario.shennong.analysis.period * _PER_INSPECTION_S
     if scenario.pangu is not None and not scenario.is_batched:
-        repairs = plain_sum(burst.replicas for burst in foreseen_repairs(scenario))
-        yield ("pangu", "dataset"), piece_count(scenario) * PER_PLACEMENT_S + repairs * PER_REPAIR_S
+        repairs = sum_sequentially(burst.replicas for burst in estimate_repairs(scenario))
+        yield ("pangu", "dataset"), count_dataset_pieces(scenario) * PER_PLACEMENT_S + repairs * PER_REPAIR_S
     driven = list_driven_loads(scenario)
     for number, (name, load) in enumerate(zip(load_names(scenario.load), scenario.load, strict=True)):
         if name in driven and (requests := _count_requests(load, scenario.duration)):

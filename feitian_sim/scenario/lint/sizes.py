@@ -17,11 +17,11 @@ from feitian_sim.kernel.measures.metric import Floats
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
-from feitian_sim.pangu.lint.rules import file_record_limit, has_size_limits, log_record_limit
+from feitian_sim.pangu.lint.rules import build_file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath
-from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
+from feitian_sim.runtime.size_lint import SizeLimit, create_message_limit, list_size_errors, list_size_warnings
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.workloads.nuwa.config import NuwaLoad
@@ -33,19 +33,19 @@ _NUWA_HEADER_BYTES = 160
 _SHORTENED_SHARE = 0.05
 
 
-def sizes_are_within_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_size_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Report sizes that always exceed a limit. If a key has several limits, the lowest is reported."""
-    return size_errors(partial_scenario, _list_limits(partial_scenario))
+    return list_size_errors(partial_scenario, _list_limits(partial_scenario))
 
 
-def drawn_sizes_are_within_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_drawn_size_limits(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if some sizes from a random distribution or a data file may exceed their limit."""
-    return size_warnings(partial_scenario, _list_limits(partial_scenario))
+    return list_size_warnings(partial_scenario, _list_limits(partial_scenario))
 
 
-def requests_fit_their_files(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_requests_fit_files(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if reads or writes are often longer than their file, because they are shortened to its size."""
-    pangu, loads = partial_scenario.scenario.pangu, partial_scenario.items("load")
+    pangu, loads = partial_scenario.scenario.pangu, partial_scenario.list_items("load")
     if pangu is None or not partial_scenario.is_valid(("pangu",), ("load",)):
         return
     named = dict(zip(load_names([load for _, load in loads]), (load for _, load in loads), strict=True))
@@ -70,7 +70,7 @@ def requests_fit_their_files(partial_scenario: PartialScenario) -> Iterator[Prob
             # A write_size is only an upper bound, so small files among larger ones are expected.
             if share >= (1.0 if isinstance(load, WriteLoad) else _SHORTENED_SHARE):
                 message = f"{share:.0%} of these requests are longer than their file and are shortened to its size"
-                yield partial_scenario.problem((*path, *key), f"{message}: lower {key[-1]}, or raise {owner}")
+                yield partial_scenario.create_problem((*path, *key), f"{message}: lower {key[-1]}, or raise {owner}")
 
 
 def _compute_percentiles(size: int | Distribution) -> Floats:
@@ -80,30 +80,30 @@ def _compute_percentiles(size: int | Distribution) -> Floats:
 def _list_limits(partial_scenario: PartialScenario) -> Iterator[SizeLimit]:
     if not has_size_limits(partial_scenario, "nuwa"):
         return
-    yield message_limit(
+    yield create_message_limit(
         partial_scenario, ("kuafu", "max_message_size"), "even a request without data", SMALL_MESSAGE_BYTES
     )
-    for where, load in partial_scenario.items("load"):
-        yield from _of_load(partial_scenario, where, load)
+    for where, load in partial_scenario.list_items("load"):
+        yield from _list_load_limits(partial_scenario, where, load)
 
 
-def _of_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _list_load_limits(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     scenario = partial_scenario.scenario
     if isinstance(load, RpcLoad):
-        yield message_limit(partial_scenario, (*path, "request_size"), "a request", load.request_size)
+        yield create_message_limit(partial_scenario, (*path, "request_size"), "a request", load.request_size)
         if load.large is not None:
-            yield message_limit(partial_scenario, (*path, "large", "size"), "a large request", load.large.size)
+            yield create_message_limit(partial_scenario, (*path, "large", "size"), "a large request", load.large.size)
     elif isinstance(load, NuwaLoad) and scenario.coordination is not None and load.ratios.put + load.ratios.create:
         key, max_bytes = (*path, "value_size"), scenario.coordination.value_limit
         yield SizeLimit(
             key, "a value", load.value_size, max_bytes, f"nuwa.value_limit is {format_rounded_size(max_bytes)}"
         )
-        yield message_limit(partial_scenario, key, "a value", load.value_size, _NUWA_HEADER_BYTES)
+        yield create_message_limit(partial_scenario, key, "a value", load.value_size, _NUWA_HEADER_BYTES)
     elif scenario.pangu is not None:
-        yield from _of_file_load(partial_scenario, path, load)
+        yield from _list_file_load_limits(partial_scenario, path, load)
 
 
-def _of_file_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _list_file_load_limits(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     if isinstance(load, WriteLoad | MixLoad) and load.file_size is not None:
         capacity_bytes = partial_scenario.scenario.cluster.capacity_bytes
         reason = f"all disks of the cluster hold {format_rounded_size(capacity_bytes)}"
@@ -111,14 +111,14 @@ def _of_file_load(partial_scenario: PartialScenario, path: KeyPath, load: Any) -
             yield SizeLimit((*path, "file_size"), "a file", load.file_size, capacity_bytes, reason)
     if isinstance(load, AppendLoad | MixLoad) and load.record_size is not None:
         if isinstance(load, AppendLoad) or load.ratios.append:
-            yield file_record_limit(partial_scenario, (*path, "record_size"), "a record", load.record_size)
+            yield build_file_record_limit(partial_scenario, (*path, "record_size"), "a record", load.record_size)
     elif isinstance(load, LogHistoryLoad):
         yield log_record_limit(partial_scenario, (*path, "record_size"), "a record", load.record_size)
     elif isinstance(load, OnlineLoad) and isinstance(load.mix, OnlineMix) and load.mix.append:
-        record = log_record_limit if load.appends_to == "log" else file_record_limit
+        record = log_record_limit if load.appends_to == "log" else build_file_record_limit
         yield record(partial_scenario, (*path, "mix", "append_size"), "an append", load.mix.append_size)
     elif load.kind == "fuxi-service":
         key = (*path, "request_size")
-        yield message_limit(partial_scenario, key, "a request", load.request_size)
+        yield create_message_limit(partial_scenario, key, "a request", load.request_size)
         if load.writes:
             yield log_record_limit(partial_scenario, key, "a write", load.request_size)

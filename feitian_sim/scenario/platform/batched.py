@@ -49,11 +49,11 @@ from feitian_sim.pangu.batched.table.layout import lay_out_table
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
-from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.rebalance import Rebalancer, create_rebalancer
 from feitian_sim.pangu.record import Rows
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.lint.batched_limits import (
@@ -65,11 +65,11 @@ from feitian_sim.scenario.lint.batched_limits import (
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.layouts import place_dataset, release_layout
-from feitian_sim.scenario.platform.warmup import find_busy_start_ns, warmup_ends_ns
+from feitian_sim.scenario.platform.warmup import find_busy_start_ns, list_warmup_ends_ns
 from feitian_sim.scenario.plugins.components import create_replacements
 from feitian_sim.scenario.plugins.loader import report_user_errors
 from feitian_sim.scenario.plugins.snapshot import PluginSnapshot
-from feitian_sim.scenario.roles import MASTER_ROLE, list_absent, list_spares, roles
+from feitian_sim.scenario.roles import MASTER_ROLE, assign_roles, list_absent, list_spares
 
 #: Groups that are put on their disks in one step.
 _BLOCK = 1 << 18
@@ -159,7 +159,7 @@ class BatchedRuns:
                 read_trace(trace, fault.unit, scenario.cluster, *found, ends=fault.ends)
         self._loaded = loaded
         self._config = config = scenario.pangu
-        self._roles = roles(scenario)
+        self._roles = assign_roles(scenario)
         #: The parts of the scenario that have no effect in this model, in sentences.
         self.left_out = describe_omissions(scenario, is_alone=not is_observed)
         self._loads = select_simulated_loads(scenario)
@@ -179,8 +179,8 @@ class BatchedRuns:
             self.planned = operations.prepare(
                 sim, self.datacenter, scenario.operations, self._roles, list_spares(scenario)
             )
-            self.rebalancer: Rebalancer = self._create_plugin("pangu.rebalance") or rebalancer_from(config.rebalance)
-            chosen = self._create_plugin("pangu.placement") or placement_from(config.placement)
+            self.rebalancer: Rebalancer = self._create_plugin("pangu.rebalance") or create_rebalancer(config.rebalance)
+            chosen = self._create_plugin("pangu.placement") or create_placement_policy(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
             servers.joins_later[:] = [not machine.up for machine in self.datacenter.machines]
             policy = self.rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
@@ -223,7 +223,7 @@ class BatchedRuns:
             self.requests = Requests(
                 self.datacenter, cell, self.layout, *given, find, self._capacity_check, self._loaded.steady_writers
             )
-            for time_ns in warmup_ends_ns(scenario):
+            for time_ns in list_warmup_ends_ns(scenario):
                 self.requests.histograms.cut(time_ns)
         sim.probes.append(self._capacity_check.sample)
         observer = Observer(sim, cell, self._config, self.layout.chunks)
@@ -330,8 +330,8 @@ class BatchedRuns:
         """Simulate the failures of run ``run`` on a copy of the layout, without recording samples.
 
         ``faults`` and ``duration_ns`` override the scenario's values. ``table`` overrides the layout's placement table
-        (see :meth:`table_on`). No requests are simulated; loads without an end slow the copies by their mean use of the
-        disks. The facts of the faults and of Pangu are written to ``facts_folder``, if it is given. Without
+        (see :meth:`build_table_on`). No requests are simulated; loads without an end slow the copies by their mean use of
+        the disks. The facts of the faults and of Pangu are written to ``facts_folder``, if it is given. Without
         ``has_operations``, the scenario's operations do not occur.
         """
         self._plugin_state.reset()
@@ -404,7 +404,7 @@ class BatchedRuns:
             gc.collect(0)
         return aftermath
 
-    def time_repair(
+    def measure_repair_time(
         self,
         loss: Fault,
         table: GroupTable | None,
@@ -444,7 +444,7 @@ class BatchedRuns:
                     steady_writers=steady_writers,
                 )
                 faults.install(sim, datacenter, cell.daemons, [loss])
-                at_risk_s = watch.time_repair(cell, start_ns=start_ns, window_ns=window_ns)
+                at_risk_s = watch.measure_repair_s(cell, start_ns=start_ns, window_ns=window_ns)
             shortfall = find_shortfall(requests.find_copy_shortfalls(), "pangu.time_at_risk_s")
             cell.dissolve()
             del sim, watch, datacenter, cell, requests
@@ -482,7 +482,7 @@ class BatchedRuns:
                 cell.after_change.append(spread_loads)
         return datacenter, cell
 
-    def table_on(self, disks: Column, origins: Ints | slice = slice(None), weight: int = 1) -> GroupTable:
+    def build_table_on(self, disks: Column, origins: Ints | slice = slice(None), weight: int = 1) -> GroupTable:
         """Return a table with each piece on ``disks[row, i]``, and the lengths of the layout's rows ``origins``."""
         first = self.layout.table
         count = len(self.layout.server_of)

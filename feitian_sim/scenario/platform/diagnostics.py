@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED, Refined, format_remedy, read_shortfalls
 from feitian_sim.kernel.number_format import format_number
-from feitian_sim.runtime.overload_metrics import recovery_of, trigger_times_s
+from feitian_sim.runtime.overload_metrics import measure_recovery, trigger_times_s
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.requests import find_requests, is_load_withheld
@@ -21,7 +21,7 @@ LOAD_NOT_RECOVERED = "load-not-recovered"
 
 def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
     """Yield each refinement of a run's sample, and each shortfall that remained."""
-    columns = (tables.column(Refined.kind, name).tolist() for name in Refined.field_names)
+    columns = (tables.read_column(Refined.kind, name).tolist() for name in Refined.field_names)
     for key, value, reason in zip(*columns, strict=True):
         yield create_warning(
             SAMPLE_REFINED,
@@ -51,7 +51,7 @@ def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> 
         if is_controller(load) or is_load_withheld(shortfalls, name, getattr(load, "kind", "")):
             continue
         requests = find_requests(facts, tables, name, scenario.used, cuts_s)
-        recovery = None if requests is None else recovery_of(requests)
+        recovery = None if requests is None else measure_recovery(requests)
         if recovery is not None and not recovery.has_recovered:
             message = (
                 f"workload {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "

@@ -27,7 +27,7 @@ class EarlyStop:
         self._first_ns = healed_ns + config.quiet
         self._every_ns = config.check_every
 
-    def next_check_ns(self, now_ns: int) -> int:
+    def compute_next_check_ns(self, now_ns: int) -> int:
         """The time of the next poll."""
         checks = max(0, (now_ns - self._first_ns) // self._every_ns + 1)
         return self._first_ns + checks * self._every_ns
@@ -37,7 +37,7 @@ class EarlyStop:
         return all(load.finished for load in self._loads) and self._checker.settled(now_ns)
 
 
-def early_stop_for(
+def create_early_stop(
     sim: Simulation, scenario: Scenario, checker: Checker, loads: Sequence[RunningLoad]
 ) -> EarlyStop | None:
     """Return the early-stop condition for this run, or None if the run must continue to its end.

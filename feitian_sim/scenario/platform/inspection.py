@@ -108,9 +108,9 @@ class Inspections:
     def _emit_names(self, nuwa: NuwaCell) -> None:
         emit = self._context.sim.emit
         for service, named in nuwa.named.items():
-            lists = named.candidates(), named.addresses(), nuwa.list_addresses(service)
+            lists = named.list_candidates(), named.list_addresses(), nuwa.list_addresses(service)
             candidates, servers, listed = (" ".join(entries) for entries in lists)
-            emit(NameStatus(service, candidates, servers, listed, named.session_ns, " ".join(named.absent())))
+            emit(NameStatus(service, candidates, servers, listed, named.session_ns, " ".join(named.list_absent())))
         for agent in nuwa.agents:
             client = agent.client
             if agent.daemon.alive and client is not None and (client.is_over or not client.session):

@@ -12,9 +12,9 @@ import numpy as np
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.measures.columns import peek
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
-from feitian_sim.kernel.measures.request_bins import list_binned_kinds, request_count, weights, with_bins
-from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, has_requests, loads_of
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
+from feitian_sim.kernel.measures.request_bins import get_weights, list_binned_kinds, request_count, with_bins
+from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, has_requests, read_load_names
 from feitian_sim.kernel.number_format import format_seconds, pluralize
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
 from feitian_sim.runtime.subsystem import LoadKind
@@ -46,8 +46,8 @@ def load_warnings(
             "cluster.machine.disk.capacity, add machines, or write less",
         )
     dropped = collect_dropped_arrivals(tables)
-    kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
-    kinds, tables = [*kinds, *list_binned_kinds(facts.kinds())], with_bins(tables)
+    kinds = [kind for kind in facts.list_kinds() if has_requests(kind, facts.list_column_names(kind))] if loads else []
+    kinds, tables = [*kinds, *list_binned_kinds(facts.list_kinds())], with_bins(tables)
     disruptive = [kind.name for kind in load_kinds if kind.disruptive]
     for load, name in zip(loads, load_names(loads), strict=True):
         start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
@@ -66,9 +66,9 @@ def load_warnings(
                 "choose a part with window or limit, or check that the earliest timestamp is right",
                 subject=name,
             )
-        if own := rows(dropped, load=name):
+        if own := select_rows(dropped, load=name):
             at_limit = np.char.endswith(own["reason"].astype(str), "were in flight")
-            if count := int(weights(own)[at_limit].sum()):
+            if count := int(get_weights(own)[at_limit].sum()):
                 remedy = (
                     "raise its max_in_flight, or lower its rate" if hasattr(load, "max_in_flight") else "lower its rate"
                 )
@@ -121,12 +121,12 @@ def _count_errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) ->
             break
         if "ok" not in columns and "error" not in columns:
             continue
-        chosen = loads_of(columns) == name
+        chosen = read_load_names(columns) == name
         failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
         succeeded = chosen & ~failed
         if succeeded.any() and not (isinstance(load, PacedLoad) and _are_setup(kind, columns, succeeded)):
             return None
-        counts = weights(columns)[chosen & failed]
+        counts = get_weights(columns)[chosen & failed]
         errors += _tally(columns["error"][chosen & failed] if "error" in columns else np.full(len(counts), ""), counts)
     return errors
 
@@ -151,7 +151,7 @@ def _explain_no_success(load: Any, name: str, errors: Counter[str], tables: Tabl
     is_stopped_by_user = getattr(load, "time_limit", None) is not None and "stopped" in errors
     if isinstance(load, HistoryLoad) or is_stopped_by_user:
         return ""
-    unfinished = rows(tables.columns("run.unfinished"), load=name)
+    unfinished = select_rows(tables.columns("run.unfinished"), load=name)
     open_count = 0
     if unfinished:
         is_request = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
@@ -166,8 +166,8 @@ def _explain_no_success(load: Any, name: str, errors: Counter[str], tables: Tabl
         if measure_progress_bytes_per_s(tables, name) is not None:
             return ""
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
-    if request_count(dropped := rows(collect_dropped_arrivals(tables), load=name)):
-        return f"its arrivals were dropped{_describe_commonest_error(_tally(dropped['reason'], weights(dropped)))}"
+    if request_count(dropped := select_rows(collect_dropped_arrivals(tables), load=name)):
+        return f"its arrivals were dropped{_describe_commonest_error(_tally(dropped['reason'], get_weights(dropped)))}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None
     return "its clients issued no request before the run ended" if is_closed else ""

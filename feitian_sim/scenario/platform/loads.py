@@ -11,7 +11,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, resolve_reference
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.load_kinds import KINDS, kind_of
+from feitian_sim.scenario.load_kinds import KINDS, find_load_kind
 from feitian_sim.workloads.context import LoadContext, RunningLoad
 from feitian_sim.workloads.custom import CustomLoad, CustomRequests
 
@@ -58,7 +58,7 @@ def _create_running_load(load: Any, name: str, kinds: Sequence[LoadKind]) -> Run
         from feitian_sim.operations.controller import Controller, RunningController
 
         return RunningController(load, name) if isinstance(load, Controller) else CustomRequests(load, name)
-    kind = kind_of(load, kinds)
+    kind = find_load_kind(load, kinds)
     if kind is not None:
         made: RunningLoad = resolve_reference(kind.run)(load, name)
         return made

@@ -9,7 +9,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.roles import bare_machines, roles
+from feitian_sim.scenario.roles import assign_roles, list_bare_machines
 
 
 def preload_options(scenario: Scenario, context: CellContext) -> dict[str, dict[str, Any]]:
@@ -17,7 +17,7 @@ def preload_options(scenario: Scenario, context: CellContext) -> dict[str, dict[
 
     The result is empty if Pangu is not installed at the start: the workloads then write their own data.
     """
-    configs = scenario.configured()
+    configs = scenario.collect_configs()
     hooks = [subsystem.preload for subsystem in scenario.subsystems if subsystem.name in configs and subsystem.preload]
     if not hooks or _is_pangu_bare(scenario):
         return {}
@@ -31,5 +31,5 @@ def preload_options(scenario: Scenario, context: CellContext) -> dict[str, dict[
 
 
 def _is_pangu_bare(scenario: Scenario) -> bool:
-    masters, bare = roles(scenario).get(MASTER_ROLE, ()), dict.fromkeys(bare_machines(scenario))
+    masters, bare = assign_roles(scenario).get(MASTER_ROLE, ()), dict.fromkeys(list_bare_machines(scenario))
     return bool(masters) and all(name in bare for name in masters)

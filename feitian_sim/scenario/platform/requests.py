@@ -7,9 +7,9 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel import FactTables
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.kernel.measures.request_bins import list_binned_kinds, with_bins
-from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
+from feitian_sim.kernel.measures.request_latency import has_requests, read_load_names
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -17,7 +17,7 @@ from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.workloads.facts import RequestEnded
 
 
-def requests_of(
+def collect_load_requests(
     tables: Tables, load: str, kinds: Sequence[str], subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
 ) -> LoadRequests | None:
     """Collect a load's requests in the whole run, which end with facts of ``kinds``; None if it recorded none.
@@ -30,25 +30,25 @@ def requests_of(
     whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
     for system in subsystems if len(kinds) == 1 else ():
         if system.requests and kinds[0].startswith(f"{system.name}."):
-            found: LoadRequests | None = resolve_reference(system.requests)(whole_run)
-            if found is not None and load in found.load:
-                return found.of_load(load)
+            requests: LoadRequests | None = resolve_reference(system.requests)(whole_run)
+            if requests is not None and load in requests.load:
+                return requests.select_load(load)
     return LoadRequests.of_any_kind(whole_run, load, kinds)
 
 
 def find_requests(
     facts: FactTables, tables: Tables, load: str, subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
 ) -> LoadRequests | None:
-    """Like :func:`requests_of`, for all kinds of facts that name the load."""
-    request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
-    kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == load).any()]
-    return requests_of(tables, load, kinds or list_binned_kinds(facts.kinds()), subsystems, cuts_s)
+    """Like :func:`collect_load_requests`, for all kinds of facts that name the load."""
+    request_kinds = [kind for kind in facts.list_kinds() if has_requests(kind, facts.list_column_names(kind))]
+    kinds = [kind for kind in request_kinds if (read_load_names(tables.columns(kind)) == load).any()]
+    return collect_load_requests(tables, load, kinds or list_binned_kinds(facts.list_kinds()), subsystems, cuts_s)
 
 
 def measure_progress_bytes_per_s(tables: Tables, load: str) -> float | None:
     """Return the speed of a load's open Pangu requests after the warm-up; None unless they were moving at the end."""
-    samples = rows(tables.columns(Progress.kind), load=load)
-    unfinished = rows(tables.columns("run.unfinished"), load=load)
+    samples = select_rows(tables.columns(Progress.kind), load=load)
+    unfinished = select_rows(tables.columns("run.unfinished"), load=load)
     if not samples or not len(unfinished.get("start_s", ())):
         return None
 

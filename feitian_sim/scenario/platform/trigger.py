@@ -27,7 +27,7 @@ def list_crowds(loads: Sequence[Any], duration_ns: int) -> Iterator[Crowd]:
 def trigger_facts(loads: Sequence[Any], tables: Tables) -> list[Trigger]:
     """Return a fact for each load; none if the run had no fault and no surge, or ended before the last surge did."""
     duration_ns = round(tables.duration_s * SECOND)
-    faults_s = (tables.column(kind, "time_s") for kind in ("faults.started", "faults.ended"))
+    faults_s = (tables.read_column(kind, "time_s") for kind in ("faults.started", "faults.ended"))
     times_ns = [round(time_s * SECOND) for times_s in faults_s for time_s in (*times_s[:1], *times_s[-1:])]
     named = {name: load for name, load in zip(load_names(loads), loads, strict=True) if not is_controller(load)}
     loads = list(named.values())
@@ -68,5 +68,5 @@ def _surrounds(load: Any, extra: Any) -> bool:
 
 
 def _is_closed(load: object) -> bool:
-    clients = load.client_count(1) if isinstance(load, PacedLoad) else getattr(load, "clients", None)
+    clients = load.count_clients(1) if isinstance(load, PacedLoad) else getattr(load, "clients", None)
     return clients is not None and getattr(load, "arrival", None) is None

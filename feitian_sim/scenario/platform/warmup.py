@@ -12,7 +12,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.kernel.measures.request_latency import find_load_periods
 from feitian_sim.scenario.model import Scenario
 
@@ -28,7 +28,7 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
     warm-up are exact, and one where utilisation is measured from.
     """
     return sorted(
-        {*range(0, scenario.duration, scenario.sampling_ns), *warmup_ends_ns(scenario), find_busy_start_ns(scenario)}
+        {*range(0, scenario.duration, scenario.sampling_ns), *list_warmup_ends_ns(scenario), find_busy_start_ns(scenario)}
     )
 
 
@@ -43,7 +43,7 @@ def find_busy_start_ns(scenario: Scenario) -> int:
     return first_ns if scenario.warmup < first_ns < scenario.duration else scenario.warmup
 
 
-def warmup_ends_ns(scenario: Scenario) -> list[int]:
+def list_warmup_ends_ns(scenario: Scenario) -> list[int]:
     """Return the times at which the warm-up may turn out to end."""
     ends_ns = [scenario.warmup]
     if scenario.warmup_rule == "mser-5":
@@ -55,10 +55,10 @@ def detect_warmup_s(tables: Tables, min_s: float) -> float:
     """Return the MSER-5 warm-up of a run in seconds, at least ``min_s``; ``min_s`` if nothing completed."""
     edges = np.linspace(0.0, tables.duration_s, _WINDOWS + 1)
     tables = with_bins(tables, edges)
-    times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
+    times = np.concatenate([tables.read_column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):
         return min_s
-    counts = np.concatenate([weights(tables.columns(kind)) for kind in _COMPLETED])
+    counts = np.concatenate([get_weights(tables.columns(kind)) for kind in _COMPLETED])
     series, _ = np.histogram(times, bins=_WINDOWS, range=(0.0, tables.duration_s), weights=counts)
     # The idle time after the loads would be the steadiest part.
     series = series[edges[:-1] < find_load_periods(tables)[-1][1]]

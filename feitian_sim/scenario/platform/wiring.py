@@ -24,8 +24,8 @@ from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import triggers
 from feitian_sim.faults import wiring as faults
-from feitian_sim.faults.metrics import ineffective_faults
-from feitian_sim.faults.targets import describe_unknown, target_problems
+from feitian_sim.faults.metrics import warn_of_ineffective_faults
+from feitian_sim.faults.targets import describe_unknown, list_target_problems
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.daemon import emit_roles
 from feitian_sim.hardware.machine_use import emit_installed
@@ -52,7 +52,7 @@ from feitian_sim.kernel.measures.unfinished import Violated
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.tracing.causes import CausalSimulation, Causes
 from feitian_sim.kuafu import NameResolver
-from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.kuafu.method_stats import format_method_name
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.operations import wiring as operations
@@ -64,23 +64,23 @@ from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import resolve_reference, sort_by_dependencies
 from feitian_sim.runtime.workload_metrics import WORKLOAD_METRICS
-from feitian_sim.scenario.invariants import invariants_for
+from feitian_sim.scenario.invariants import select_invariants
 from feitian_sim.scenario.lint.batched_limits import (
     check_memory,
+    count_run_tables,
     describe_differences,
     list_driven_loads,
     list_simulated,
-    tables_of_run,
 )
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.lint.model_support import check_support, list_batched, list_controller_limits
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.load_kinds import load_kinds
-from feitian_sim.scenario.metrics import MetricTable, library
+from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform import loads as workloads
 from feitian_sim.scenario.platform.diagnostics import diagnose_recovery, diagnose_sample
-from feitian_sim.scenario.platform.early_stop import early_stop_for
+from feitian_sim.scenario.platform.early_stop import create_early_stop
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.preload import preload_options
@@ -89,8 +89,8 @@ from feitian_sim.scenario.platform.warmup import (
     detect_warmup_s,
     find_busy_start_ns,
     find_start_ns,
+    list_warmup_ends_ns,
     sample_times_ns,
-    warmup_ends_ns,
 )
 from feitian_sim.scenario.plugins.components import DEFAULT, create_replacements, list_components, list_replaced
 from feitian_sim.scenario.plugins.custom_items import instantiate
@@ -103,7 +103,13 @@ from feitian_sim.scenario.plugins.servers import (
     may_start_servers,
     names_plugin_role,
 )
-from feitian_sim.scenario.roles import bare_machines, find_fault_places, list_spares, machines_added_later, roles
+from feitian_sim.scenario.roles import (
+    assign_roles,
+    find_fault_places,
+    list_bare_machines,
+    list_machines_added_later,
+    list_spares,
+)
 from feitian_sim.workloads.custom import is_controller
 
 if TYPE_CHECKING:
@@ -149,7 +155,7 @@ class RunResult:
             values=self.metrics,
             tables=tables,
             create_policy=self.loaded.create_policy,
-            list_machines=lambda role: roles(scenario).get(role, ()),
+            list_machines=lambda role: assign_roles(scenario).get(role, ()),
         )
         yield from diagnose_sample(tables)
         yield from self.left_out
@@ -160,7 +166,7 @@ class RunResult:
         for subsystem in scenario.measured:
             yield from resolve_reference(subsystem.diagnose)(run)
         yield from load_warnings(scenario.load, load_kinds(scenario.used), self.facts, tables)
-        yield from ineffective_faults(tables)
+        yield from warn_of_ineffective_faults(tables)
         yield from diagnose_limitations(run, GENERAL)
 
     @property
@@ -176,7 +182,7 @@ class RunResult:
     @property
     def library(self) -> MetricTable:
         """The built-in metrics that apply to the run."""
-        return library(self.loaded.scenario.measured, load_kinds(self.loaded.scenario.used))
+        return build_metric_table(self.loaded.scenario.measured, load_kinds(self.loaded.scenario.used))
 
     @cached_property
     def metrics(self) -> dict[str, float]:
@@ -293,7 +299,7 @@ class Platform:
         self._loaded = loaded if scenario is loaded.scenario else replace(loaded, scenario=scenario)
         self.sim = _create_simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
-        self.checker = checker_of(scenario, self.sim.facts)
+        self.checker = create_checker(scenario, self.sim.facts)
         self.facts = FactTables(self.sim.facts, keep_rows=causes is not None) if has_tables else None
         if subscribe is not None:
             subscribe(self.sim.facts)
@@ -317,7 +323,7 @@ class Platform:
         self._install_faults()
         #: Decides when a checked run may end early; None if it runs to its end.
         self._early_stop = (
-            early_stop_for(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None
+            create_early_stop(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None
         )
         if operator is not None:
             operations.schedule(self.sim, self.datacenter, operator, planned)
@@ -346,7 +352,7 @@ class Platform:
         kuafu = scenario.kuafu.model_copy(update={"proxies": False}) if is_silent else scenario.kuafu
         self.kuafu = Kuafu(self.sim, self.datacenter, self.authorizer, kuafu)
         # After Kuafu: its proxies belong to the base system of a machine, by which the others are installed.
-        for name in () if scenario.is_batched else bare_machines(scenario):
+        for name in () if scenario.is_batched else list_bare_machines(scenario):
             self.datacenter.machine(name).is_bare = True
         #: The cells of the subsystems.
         self.context = CellContext(
@@ -355,7 +361,7 @@ class Platform:
             self.identities,
             policies=self._create_plugin,
             programs=LoadCode(loaded.policies, loaded.base_dir),
-            added_later=machines_added_later(scenario),
+            added_later=list_machines_added_later(scenario),
             data_file=lambda name: find_data_file(name, loaded.base_dir, loaded.data_dirs),
         )
         self.cell = self.context.cell
@@ -373,11 +379,11 @@ class Platform:
             # The hardware and Kuafu do not see the batched work, so their samples and totals would be wrong.
             self.sim.probes.clear()
             self.sim.final_probes.clear()
-            self.batched = BatchedRuns(self._loaded, datacenter=self.datacenter, tables=tables_of_run(scenario))
+            self.batched = BatchedRuns(self._loaded, datacenter=self.datacenter, tables=count_run_tables(scenario))
             self.left_out = self.batched.left_out + describe_differences(scenario)
             return self.batched.planned
         planned = operations.prepare(
-            self.sim, self.datacenter, scenario.operations, roles(scenario), list_spares(scenario)
+            self.sim, self.datacenter, scenario.operations, assign_roles(scenario), list_spares(scenario)
         )
         if DAYU.name in configs:
             # Dayu brings the software of machines that join.
@@ -546,11 +552,11 @@ class Platform:
                 self.sim.emit(LoadClosed(name))
         for crowd in list_crowds(scenario.load, self.sim.now):
             self.sim.emit(crowd)
-        tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
+        tables = Tables(self.facts.view_columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
         if violation is not None:
             # Rates need a window of positive length, however early the run was stopped.
             warmup_s = tables.warmup_s if scenario.warmup < self.sim.now else 0.0
-            tables = Tables(self.facts.columns, duration_s=max(self.sim.now, 1) / SECOND, warmup_s=warmup_s)
+            tables = Tables(self.facts.view_columns, duration_s=max(self.sim.now, 1) / SECOND, warmup_s=warmup_s)
         elif scenario.warmup_rule == "mser-5":
             tables.warmup_s = detect_warmup_s(tables, scenario.warmup / SECOND)
             if self._utilization is not None and tables.warmup_s > scenario.warmup / SECOND:
@@ -564,7 +570,7 @@ class Platform:
             facts=self.facts,
             tables=tables,
             digest=self.sim.facts.digest(),
-            event_digest=self.sim.event_digest(),
+            event_digest=self.sim.compute_event_digest(),
             loaded=self._loaded,
             ended_because=self.sim.ended_because,
             left_out=self.left_out,
@@ -582,7 +588,7 @@ class Platform:
     def _report_unfinished(self) -> None:
         if not self._has_reported_unfinished:
             self._has_reported_unfinished = True
-            for reported in self.sim.unfinished.facts():
+            for reported in self.sim.unfinished.list_facts():
                 self.sim.emit(reported)
 
     def simulate(self) -> None:
@@ -621,7 +627,7 @@ class Platform:
         self.datacenter.emit_failure_domains()
         emit_roles(sim, self.daemons)
         self.datacenter.emit_disk_use()
-        marks_ns = warmup_ends_ns(scenario) if scenario.warmup_rule == "mser-5" else []
+        marks_ns = list_warmup_ends_ns(scenario) if scenario.warmup_rule == "mser-5" else []
         for time_ns in sample_times_ns(scenario):
             if not self._runs_on_to(time_ns):
                 break
@@ -655,7 +661,9 @@ class Platform:
 
     def _runs_on_to(self, time_ns: int) -> bool:
         """Run until ``time_ns``. Return False if the run ended earlier."""
-        while self._early_stop is not None and (check_ns := self._early_stop.next_check_ns(self.sim.now)) < time_ns:
+        while (
+            self._early_stop is not None and (check_ns := self._early_stop.compute_next_check_ns(self.sim.now)) < time_ns
+        ):
             self._run_until(check_ns)
             if self._early_stop.may_stop(check_ns):
                 return False
@@ -691,7 +699,7 @@ def _schedule_nothing(*_: object) -> None:
 
 def list_checked_parts(scenario: Scenario) -> tuple[str, ...]:
     """Return the names of the subsystems, features and kinds of load, which decide which invariants apply."""
-    configs = scenario.configured()
+    configs = scenario.collect_configs()
     there = [subsystem for subsystem in scenario.subsystems if subsystem.name in configs]
     features = [feature for subsystem in there for feature in subsystem.features(configs[subsystem.name], configs)]
     features += [feature for load in scenario.load for feature in getattr(load, "features", ())]
@@ -706,7 +714,7 @@ def list_checked_parts(scenario: Scenario) -> tuple[str, ...]:
     return parts
 
 
-def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
+def create_checker(scenario: Scenario, facts: FactBus) -> Checker | None:
     """Return the invariant checker for a run, subscribed to ``facts``; None if the scenario has no ``check``."""
     if scenario.check is None:
         return None
@@ -716,7 +724,7 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
         parts += ("limits",)
     if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
         check = check.model_copy(update={"budget": check.budget.model_copy(update={"replicas": scenario.pangu.replicas})})
-    invariants = invariants_for(check, parts, scenario.subsystems)
+    invariants = select_invariants(check, parts, scenario.subsystems)
     for invariant in invariants:
         if isinstance(invariant, AnsweredAgain) and (section := getattr(scenario, invariant.section, None)) is not None:
             invariant.clients_give_up = section.client.gives_up_early
@@ -749,9 +757,9 @@ def build(
 def _check_plugin_targets(loaded: Loaded, platform: Platform) -> None:
     """Raise ScenarioError if a fault names a role or a message that none of the users' servers has."""
     where = find_fault_places(loaded.scenario, list_plugin_roles(platform.daemons))
-    served = tuple(map(method_name, platform.context.plugin_messages))
+    served = tuple(map(format_method_name, platform.context.plugin_messages))
     for index, fault in enumerate(instantiate(loaded.scenario.faults, loaded.policies)):
-        problems = target_problems(fault, where) if names_plugin_role(fault) else []
+        problems = list_target_problems(fault, where) if names_plugin_role(fault) else []
         problems += [
             describe_unknown("message", name, served) for name in list_plugin_messages(fault) if name not in served
         ]

@@ -19,7 +19,7 @@ from feitian_sim.faults.custom import CustomFault
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import find_nearest
-from feitian_sim.scenario.plugins.loader import OwnClass, PluginFailure, fields_of
+from feitian_sim.scenario.plugins.loader import OwnClass, PluginFailure, list_fields
 from feitian_sim.scenario.plugins.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad
 
@@ -126,9 +126,9 @@ def _check_member(plugin: type[Any], owner: type[Any], base: type[Any], name: st
         return ""
     inherited = inspect.getattr_static(base, name, None)
     is_method = isinstance(member, FunctionType | staticmethod | classmethod)
-    is_option = name in fields_of(plugin)
+    is_option = name in list_fields(plugin)
     is_closed = issubclass(base, _CLOSED_BASES)
-    if name in fields_of(base) and not issubclass(base, Component):
+    if name in list_fields(base) and not issubclass(base, Component):
         if is_closed or is_method:
             return f"clashes with the key {name} of {base.__name__}: choose another name, or set that key in the scenario"
         return ""

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.runtime.subsystem import ComponentKind, Subsystem
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
@@ -54,14 +54,18 @@ def check_components(partial_scenario: PartialScenario) -> Iterator[Problem]:
     for name, value in scenario.components.items():
         path = ("components", name)
         if name not in owners:
-            yield partial_scenario.problem(path, f"there is no component {name!r}{suggestion(name, owners)}", at_key=True)
+            yield partial_scenario.create_problem(
+                path, f"there is no component {name!r}{format_suggestion(name, owners)}", at_key=True
+            )
         elif value == DEFAULT:
             continue
         elif not _names_class(value):
             message = f"{value!r} names no class: write file.py:Class, {{kind: file.py:Class, OPTION: ...}} or {DEFAULT}"
-            yield partial_scenario.problem(path, message)
-        elif owners[name] not in scenario.configured() and not partial_scenario.invalid:
-            yield partial_scenario.problem(path, f"the scenario has no {owners[name]}: add it, or leave {name} out")
+            yield partial_scenario.create_problem(path, message)
+        elif owners[name] not in scenario.collect_configs() and not partial_scenario.invalid:
+            yield partial_scenario.create_problem(
+                path, f"the scenario has no {owners[name]}: add it, or leave {name} out"
+            )
     for kind, part in list_replaced(scenario, partial_scenario.policies):
         if part.own.is_imported and not issubclass(part.own.made, kind.base):
             yield Problem(part.position, f"{part.reference} must extend {kind.class_path}", part.key)

@@ -10,8 +10,8 @@ from typing import Any
 from feitian_sim.faults.custom import CustomFault, FaultReference
 from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.runtime.custom_classes import Named, short_kind
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.custom_classes import Named, shorten_kind
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.roles import list_spares
@@ -19,7 +19,7 @@ from feitian_sim.workloads.custom import CustomLoad, LoadReference
 
 #: By section: the base class, and the required methods. The last one is inherited, so the class must extend the base.
 _CONTRACTS: dict[str, tuple[type, tuple[str, ...]]] = {
-    "load": (CustomLoad, ("setup", "request", "client_count")),
+    "load": (CustomLoad, ("setup", "request", "count_clients")),
     "faults": (CustomFault, ("inject", "injection_targets")),
 }
 
@@ -27,7 +27,7 @@ _CONTRACTS: dict[str, tuple[type, tuple[str, ...]]] = {
 def find_item_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     """Yield the user's class of each load and fault that names one."""
     for section, (base, methods) in _CONTRACTS.items():
-        for path, item in partial_scenario.items(section):
+        for path, item in partial_scenario.list_items(section):
             if isinstance(item, LoadReference | FaultReference):
                 yield Named(
                     path, item.kind, _dump_keys(item), f"{base.__module__}.{base.__name__}", methods, (*path, "kind")
@@ -49,14 +49,14 @@ def instantiate(items: Iterable[Any], parts: Sequence[OwnPart]) -> list[Any]:
 
 
 def instantiate_for_lint(partial_scenario: PartialScenario, section: str) -> Iterator[tuple[Any, Any]]:
-    """As :meth:`PartialScenario.items`, with objects of the user's classes. Those that did not load are left out."""
-    for path, item in partial_scenario.items(section):
+    """As :meth:`PartialScenario.list_items`, with objects of the user's classes. Those that did not load are left out."""
+    for path, item in partial_scenario.list_items(section):
         (item,) = instantiate([item], [part for part in partial_scenario.policies if part.key == f"{section}[{path[1]}]"])
         if not isinstance(item, LoadReference | FaultReference):
             yield path, item
 
 
-def requests_are_generators(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_generator_methods(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that ``request`` of each custom load, and ``run`` of each controller, can wait for simulated time."""
     for path, load in instantiate_for_lint(partial_scenario, "load"):
         if not isinstance(load, CustomLoad):
@@ -65,20 +65,20 @@ def requests_are_generators(partial_scenario: PartialScenario) -> Iterator[Probl
         if not isgeneratorfunction(getattr(load, method)):
             message = f"{load.kind}.{method} must be a generator: yield the events for which it waits"
             message += f', as in `yield self.sleep("1s")` ({place_of(load, method)})'
-            yield partial_scenario.problem((*path, "kind"), message)
+            yield partial_scenario.create_problem((*path, "kind"), message)
 
 
-def spares_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_spares(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that the spares of controllers are machines of the cluster."""
     if partial_scenario.is_valid(("cluster",)) and (spares := list_spares(partial_scenario.scenario)):
         names = [name for name, _ in partial_scenario.scenario.cluster.inventory.list_servers()]
         for spare in spares:
             if spare not in names:
-                message = f"spares: there is no machine {spare!r}{suggestion(spare, names)}"
-                yield partial_scenario.problem(("load",), message)
+                message = f"spares: there is no machine {spare!r}{format_suggestion(spare, names)}"
+                yield partial_scenario.create_problem(("load",), message)
 
 
 def _dump_keys(item: LoadReference | FaultReference) -> dict[str, Any]:
     # The kind names random streams, which must not depend on the path to the file.
     common = item.model_dump(mode="json", by_alias=True, exclude_none=True)
-    return {**common, **(item.model_extra or {}), "kind": short_kind(item.kind)}
+    return {**common, **(item.model_extra or {}), "kind": shorten_kind(item.kind)}

@@ -16,18 +16,18 @@ from feitian_sim.kernel.problem import Position
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.subsystem import resolve_reference
-from feitian_sim.scenario.load_kinds import kind_of
+from feitian_sim.scenario.load_kinds import find_load_kind
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
-from feitian_sim.scenario.plugins.loader import instance_of, load_class
+from feitian_sim.scenario.plugins.loader import create_instance, load_class
 from feitian_sim.scenario.plugins.results import guard_results
 
 
 def find_load_classes(partial_scenario: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
     """Yield every user-defined class that a workload names."""
-    for path, load in partial_scenario.items("load"):
-        kind = kind_of(load, partial_scenario.scenario.known_load_kinds)
+    for path, load in partial_scenario.list_items("load"):
+        kind = find_load_kind(load, partial_scenario.scenario.known_load_kinds)
         if kind is not None and kind.classes is not None:
             yield from resolve_reference(kind.classes)(
                 path, load, partial_scenario.source.data, lambda name: find_data_file(name, base_dir, data_dirs)
@@ -68,7 +68,7 @@ class LoadCode(Mapping[str, Any]):
         own = load_class(reference, self._base_dir, position, contract=TaskProgram)
         check_class(own)
         guard_results(own.made, own.contract)
-        return instance_of(own, options, position)
+        return create_instance(own, options, position)
 
 
 def _compute_key(part: OwnPart) -> str:

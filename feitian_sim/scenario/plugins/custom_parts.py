@@ -13,11 +13,11 @@ from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.types import WithOwnPolicy
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path, in_order
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path, sort_problems
 from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
-from feitian_sim.scenario.plugins.loader import OwnClass, instance_of, is_reference, load_class, report_user_errors
+from feitian_sim.scenario.plugins.loader import OwnClass, create_instance, is_reference, load_class, report_user_errors
 from feitian_sim.scenario.plugins.results import guard_results
 
 #: The sections whose values are set over the scenario to make its variants.
@@ -45,22 +45,22 @@ class OwnPart:
 
     def create(self) -> Any:
         """Return a new object of the class, with its own copy of the options. Raises ScenarioProblems."""
-        return instance_of(self.own, dict(self.options), self.position)
+        return create_instance(self.own, dict(self.options), self.position)
 
 
 def find_policy_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     """Yield the user-defined classes that the scenario selects in place of built-in policies."""
     for choice in (choice for subsystem in partial_scenario.scenario.subsystems for choice in subsystem.choices):
-        for where, item in _policies_at(partial_scenario.source.data, tuple(choice.key.split("."))):
+        for where, item in _list_policies_at(partial_scenario.source.data, tuple(choice.key.split("."))):
             options = dict(item) if isinstance(item, dict) else {}
             reference = options.pop("kind", None) if isinstance(item, dict) else item
             if isinstance(reference, str) and is_reference(reference):
                 place = (*where, "kind") if isinstance(item, dict) else where
                 contract = f"{choice.extends.__module__}.{choice.extends.__name__}"
                 yield Named(where, reference, options, contract, choice.methods, place)
-    for where, section in _sections_with_policy(partial_scenario.scenario, ()):
+    for where, section in _list_sections_with_policy(partial_scenario.scenario, ()):
         assert section.policy is not None, "only sections that name a policy are yielded"
-        base, path = section.policy_base(), (*where, "policy")
+        base, path = section.get_policy_base(), (*where, "policy")
         methods = tuple(name for name in vars(base) if not name.startswith("_"))
         place = (*path, "kind") if isinstance(section.policy, dict) else path
         yield Named(path, *split_reference(section.policy), f"{base.__module__}.{base.__name__}", methods, place)
@@ -72,11 +72,11 @@ def _list_children(value: Any) -> Iterable[tuple[Any, Any]]:
     return enumerate(value) if isinstance(value, tuple | list) else ()
 
 
-def _sections_with_policy(value: Any, path: KeyPath) -> Iterator[tuple[KeyPath, WithOwnPolicy]]:
+def _list_sections_with_policy(value: Any, path: KeyPath) -> Iterator[tuple[KeyPath, WithOwnPolicy]]:
     if isinstance(value, WithOwnPolicy) and value.policy is not None:
         yield path, value
     for key, child in _list_children(value):
-        yield from _sections_with_policy(child, (*path, key))
+        yield from _list_sections_with_policy(child, (*path, key))
 
 
 def with_bound_policies(value: Any, parts: Sequence[OwnPart], path: KeyPath = ()) -> Any:
@@ -104,7 +104,7 @@ def with_loaded_code(
     reference, options = split_reference(written)
     part = next((part for part in parts if part.reference == reference), None)
     if part is None:
-        return partial_scenario, [partial_scenario.problem(("pangu", "redundancy"), f"{reference} is not loaded")]
+        return partial_scenario, [partial_scenario.create_problem(("pangu", "redundancy"), f"{reference} is not loaded")]
     if not part.own.is_imported:
         return partial_scenario, []
     try:
@@ -126,7 +126,7 @@ def find(
     parts: list[OwnPart] = []
     problems: list[Problem] = []
     for named_class in named:
-        position = partial_scenario.source.value(named_class.place or named_class.path)
+        position = partial_scenario.source.locate_value(named_class.place or named_class.path)
         try:
             module, _, name = named_class.contract.rpartition(".")
             own = load_class(named_class.reference, base_dir, position, contract=resolve_reference(f"{module}:{name}"))
@@ -152,8 +152,8 @@ def note_unchecked_classes(partial_scenario: PartialScenario, parts: Iterable[Ow
     for section in _VARIANTS:
         for path, reference in _find_references(_get_at_path(partial_scenario.source.data, section), section):
             message = f"{reference} was not checked: it is imported when its variant is run"
-            notes.append(partial_scenario.problem(path, message))
-    return in_order(notes)
+            notes.append(partial_scenario.create_problem(path, message))
+    return sort_problems(notes)
 
 
 def _find_references(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
@@ -176,7 +176,7 @@ def _check_methods(part: OwnPart, named: Named) -> None:
         raise ScenarioProblems([Problem(part.position, message, part.key)])
 
 
-def _policies_at(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, Any]]:
+def _list_policies_at(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, Any]]:
     """Yield the key path and value of the policy at ``path``, or of each policy if ``path`` holds a list."""
     value = _get_at_path(data, path)
     if isinstance(value, list):

@@ -34,11 +34,11 @@ from feitian_sim.kernel.errors import FeitianError, PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, is_plain_name
-from feitian_sim.runtime.lint import ScenarioProblems, find_nearest, suggestion
+from feitian_sim.runtime.lint import ScenarioProblems, find_nearest, format_suggestion
 from feitian_sim.scenario.plugins.results import LAST_CALLED, guard_results
-from feitian_sim.scenario.plugins.session_classes import PREFIX, active_classes
+from feitian_sim.scenario.plugins.session_classes import PREFIX, get_active_classes
 from feitian_sim.scenario.plugins.user_code import is_user_module, is_user_source, list_methods, list_user_bases
-from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
+from feitian_sim.trust import NEEDS_TRUST, Trust, announce, get_trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
 _STANDARD_LIBRARY = Path(ast.__file__).parent
@@ -80,9 +80,9 @@ class OwnClass:
     @property
     def place(self) -> tuple[str, int]:
         """The file and the line at which the class starts."""
-        return str(self.file), getattr(self.made, "__firstlineno__", 0) or self._first_line()
+        return str(self.file), getattr(self.made, "__firstlineno__", 0) or self._find_first_line()
 
-    def _first_line(self) -> int:
+    def _find_first_line(self) -> int:
         if self.is_in_session:
             return next((method.__code__.co_firstlineno for method in list_methods(self.made)), 1)
         tree = ast.parse(self.file.read_text(encoding="utf-8"))
@@ -99,16 +99,16 @@ def load_class(reference: str, base_dir: Path, position: Position, contract: typ
     if match is None:
         raise _create_error(position, f"{reference!r} is not file.py:Class")
     file = base_dir / match["file"]
-    if trust_level() is Trust.NONE:
+    if get_trust_level() is Trust.NONE:
         raise _create_error(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     if reference.startswith(PREFIX):
         return replace(_from_session(reference, position), contract=contract)
     if not is_plain_name(match["file"]) and (stored := base_dir / INPUTS / copy_name(match["file"])).is_file():
         # A results folder has a copy of a file that was outside the folder of its scenario.
         file = stored
-    text = _source_text(file, match["file"], position)
+    text = _read_source(file, match["file"], position)
     code, source_hash = _compile(file, text), sha256(text.encode()).hexdigest()
-    if trust_level() is Trust.READ:
+    if get_trust_level() is Trust.READ:
         return OwnClass(reference, file, object, ModuleType(file.stem), source_hash, is_imported=False)
     helpers = {helper: helper.read_bytes() for helper in find_local_imports(file)}
     announce([file, *helpers])
@@ -133,7 +133,7 @@ def reload_classes(classes: Sequence[OwnClass]) -> list[OwnClass]:
     Each file is executed once more, and so are the user's modules that it imports. Classes of a session are reset.
     """
     LAST_CALLED.set(None)
-    if (session := active_classes()) is not None:
+    if (session := get_active_classes()) is not None:
         session.reset()
     files = {own.file: own for own in classes if own.code is not None}
     for own in files.values():
@@ -167,7 +167,7 @@ def _unload_imports(files: Sequence[Path]) -> None:
 
 
 def _from_session(reference: str, position: Position) -> OwnClass:
-    classes = active_classes()
+    classes = get_active_classes()
     if classes is None or reference not in classes.given:
         message = (
             f"{reference.removeprefix(PREFIX)} was passed from a Python session and is not stored: pass it again, or "
@@ -178,10 +178,12 @@ def _from_session(reference: str, position: Position) -> OwnClass:
     given = classes.given[reference]
     made, prototype = (given, None) if isinstance(given, type) else (type(given), given)
     file = Path(next((method.__code__.co_filename for method in list_methods(made)), "<python>"))
-    return OwnClass(reference, file, made, ModuleType("session"), classes.token, trust_level() > Trust.READ, prototype)
+    return OwnClass(
+        reference, file, made, ModuleType("session"), classes.token, get_trust_level() > Trust.READ, prototype
+    )
 
 
-def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
+def create_instance(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
     """An object of the user's class made with ``options`` as its fields. Raises ScenarioProblems.
 
     A run creates the objects of a component itself, so for that the result is a subclass in which the options are set.
@@ -190,22 +192,22 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
         raise _create_error(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
     if own.prototype is not None and options:
         raise _create_error(position, f"{own.reference} is an object and takes no options: pass its class as the kind")
-    unknown = sorted(set(options) - set(fields_of(own.made) or options))
+    unknown = sorted(set(options) - set(list_fields(own.made) or options))
     if unknown:
-        hint = suggestion(unknown[0], fields_of(own.made))
+        hint = format_suggestion(unknown[0], list_fields(own.made))
         raise _create_error(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
     options = copy.deepcopy(options)
     try:
         if own.prototype is not None:
             return copy.deepcopy(own.prototype)
         is_component = issubclass(own.made, Component)
-        if not is_component and not fields_of(own.made):
+        if not is_component and not list_fields(own.made):
             return own.made(**options)
         with nullcontext() if own.is_in_session else _make_importable(own.module, own.file.parent):
             return _configure(own.made, options) if is_component else TypeAdapter(own.made).validate_python(options)
     except ValidationError as error:
         raise ScenarioProblems(
-            Problem(position, f"{own.reference}: {_option_message(found)}") for found in error.errors()
+            Problem(position, f"{own.reference}: {_format_option_error(found)}") for found in error.errors()
         ) from None
     except Exception as error:
         constructors = (method.__code__ for method in list_methods(own.made) if method.__name__ == "__init__")
@@ -216,12 +218,12 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
 
 def _configure(component: type[Component], options: dict[str, Any]) -> type[Component]:
     hints = get_type_hints(component, include_extras=True)
-    declared: dict[str, Any] = {name: (hints[name], getattr(component, name, ...)) for name in fields_of(component)}
+    declared: dict[str, Any] = {name: (hints[name], getattr(component, name, ...)) for name in list_fields(component)}
     model = create_model(component.__name__, __config__=ConfigDict(extra="forbid", validate_default=True), **declared)
     return type(component.__name__, (component,), dict(model.model_validate(options)))
 
 
-def fields_of(made: type[Any]) -> tuple[str, ...]:
+def list_fields(made: type[Any]) -> tuple[str, ...]:
     """The fields of a dataclass or model, or the options of a component; empty for any other class."""
     if issubclass(made, Component):
         hints = {name: hint for base in reversed(made.__mro__) for name, hint in get_annotations(base).items()}
@@ -242,7 +244,7 @@ def blame_user_code(error: BaseException, classes: tuple[OwnClass, ...]) -> Scen
     """
     if isinstance(error, ScenarioError) and type(error) not in (ScenarioError, PluginError):
         return None
-    files = {file for own in classes for file in _files_of(own)}
+    files = {file for own in classes for file in _list_source_files(own)}
     for frame in _iterate_frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
         if frame.filename in files:
             position = Position(frame.filename, frame.lineno or 1, 1)
@@ -263,7 +265,7 @@ def find_failed_assertion(error: AssertionError, classes: tuple[OwnClass, ...], 
     # A session's classes can use code of any cell of the notebook.
     is_outside = is_user_source(file) and not file.is_relative_to(_PACKAGE) and not file.is_relative_to(_STANDARD_LIBRARY)
     is_in_session = is_outside and any(own.is_in_session for own in classes)
-    if not is_in_session and not any(frame.filename in _files_of(own) for own in classes):
+    if not is_in_session and not any(frame.filename in _list_source_files(own) for own in classes):
         return None
     # The text becomes part of the digest, so it must depend neither on the current folder nor on memory addresses.
     text = re.sub(r" at 0x[0-9a-f]+", "", str(error))
@@ -274,7 +276,7 @@ def find_failed_assertion(error: AssertionError, classes: tuple[OwnClass, ...], 
     return Violation(ASSERTION, f"{file.name}:{frame.lineno}", statement, time_ns, text or statement)
 
 
-def _files_of(own: OwnClass) -> Iterator[str]:
+def _list_source_files(own: OwnClass) -> Iterator[str]:
     yield str(own.file)
     yield from (str(helper.absolute()) for helper in own.helpers)
     for base in list_user_bases(own.made):
@@ -287,7 +289,7 @@ def blame_result(error: BaseException, classes: tuple[OwnClass, ...]) -> Scenari
     if not classes or isinstance(error, FeitianError | MemoryError | OSError | SystemExit | Warning):
         return None
     code = find_code(LAST_CALLED.get())
-    if code is not None and any(code.co_filename in _files_of(own) for own in classes):
+    if code is not None and any(code.co_filename in _list_source_files(own) for own in classes):
         position = Position(code.co_filename, code.co_firstlineno, 1)
         suspect = code.co_qualname
     else:
@@ -343,7 +345,7 @@ def _list_imports(file: Path) -> Iterator[str]:
             yield node.module.partition(".")[0]
 
 
-def _source_text(file: Path, name: str, position: Position) -> str:
+def _read_source(file: Path, name: str, position: Position) -> str:
     try:
         return file.read_text(encoding="utf-8")
     except FileNotFoundError:
@@ -361,12 +363,12 @@ def _compile(file: Path, text: str) -> CodeType:
     try:
         return compile(text, str(file), "exec", dont_inherit=True)
     except SyntaxError as error:
-        raise _not_python(file, error) from None
+        raise _convert_syntax_error(file, error) from None
     except (ValueError, RecursionError, MemoryError) as error:
         raise _create_error(Position(str(file)), f"not Python: {_format(error)}") from None
 
 
-def _not_python(file: Path, error: SyntaxError) -> ScenarioProblems:
+def _convert_syntax_error(file: Path, error: SyntaxError) -> ScenarioProblems:
     place = Position(error.filename or str(file), error.lineno or 1, error.offset or 1)
     return _create_error(place, f"not Python: {error.msg}")
 
@@ -383,7 +385,7 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
         with _make_importable(module, file.parent):
             exec(code, module.__dict__)
     except SyntaxError as error:
-        raise _not_python(file, error) from None
+        raise _convert_syntax_error(file, error) from None
     except KeyboardInterrupt:
         raise
     except BaseException as error:
@@ -457,7 +459,7 @@ def _unload_packages(loaded_before: set[str], is_unloadable: Callable[[Path], bo
                 del sys.modules[name]
 
 
-def _option_message(found: Any) -> str:
+def _format_option_error(found: Any) -> str:
     place = ".".join(str(part) for part in found["loc"])
     return f"{place}: {found['msg']}" if place else str(found["msg"])
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.faults.cluster_names import parse_rack
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums
@@ -14,7 +14,7 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.loader import report_user_errors
-from feitian_sim.scenario.roles import NUWA_ROLE, roles
+from feitian_sim.scenario.roles import NUWA_ROLE, assign_roles
 
 
 class CustomLog(NamedTuple):
@@ -28,14 +28,14 @@ class CustomLog(NamedTuple):
     defect: str
 
 
-def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, CustomLog]:
+def build_custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, CustomLog]:
     """Return the logs whose quorum system is among the imported ``parts``, by role. Raises ScenarioProblems."""
     logs = {}
     for role, key in (
         (role, (system.name, "log", "quorums")) for system in scenario.subsystems for role in system.quorums
     ):
         part = next((part for part in parts if part.key == format_key_path(key) and part.own.is_imported), None)
-        if part is None or role not in (hosted := roles(scenario)):
+        if part is None or role not in (hosted := assign_roles(scenario)):
             continue
         machines = list(hosted[role])
         memberships = [tuple(range(len(machines)))]
@@ -51,7 +51,7 @@ def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, Custo
             )
             raise ScenarioProblems([Problem(part.position, message, part.key)])
         zone_of = dict(zip(scenario.cluster.rack_names, scenario.cluster.rack_zones, strict=True))
-        quorums = Quorums(part.create(), [zone_of.get(rack_of(machine), 0) for machine in machines])
+        quorums = Quorums(part.create(), [zone_of.get(parse_rack(machine), 0) for machine in machines])
         with report_user_errors((part.own,)):
             tolerated = min(min(quorums.count_tolerated(members), (len(members) - 1) // 2) for members in memberships)
             defect = next(filter(None, map(quorums.find_defect, filter(None, memberships))), "")
@@ -61,11 +61,13 @@ def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, Custo
 
 def count_tolerated_members(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, int]:
     """Return :attr:`CustomLog.tolerated` for each role with user-defined quorums."""
-    return {role: log.tolerated for role, log in custom_logs(scenario, parts).items()}
+    return {role: log.tolerated for role, log in build_custom_logs(scenario, parts).items()}
 
 
-def quorums_intersect(partial_scenario: PartialScenario) -> Iterator[Problem]:
+def check_quorum_intersection(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn of unsafe quorums. They still run, so that ``feitian check`` can show what goes wrong."""
-    for log in custom_logs(partial_scenario.scenario, partial_scenario.policies).values():
+    for log in build_custom_logs(partial_scenario.scenario, partial_scenario.policies).values():
         if log.defect:
-            yield partial_scenario.problem(log.key, f"{log.defect}, so the log may stall or lose committed entries")
+            yield partial_scenario.create_problem(
+                log.key, f"{log.defect}, so the log may stall or lose committed entries"
+            )

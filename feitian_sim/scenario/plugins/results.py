@@ -16,7 +16,7 @@ from typing import Any, NamedTuple, Union, get_args, get_origin, get_type_hints
 
 import numpy as np
 
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 from feitian_sim.scenario.plugins.user_code import is_user_module, list_user_bases
 
 #: The user's method that was called last. It is the first suspect if the simulator then fails.
@@ -53,7 +53,7 @@ def _guard(method: FunctionType, name: str, expected: _Expected) -> Callable[...
         LAST_CALLED.set(method)
         result = method(self, *arguments, **keywords)
         if not isinstance(result, expected.types) or (isinstance(result, float) and isnan(result)):
-            raise invalid_result(self, name, result, expected.text)
+            raise build_result_error(self, name, result, expected.text)
         return result
 
     vars(call_and_check)["is_guarded"] = True

@@ -1,8 +1,8 @@
 """Policies that the caller of the Python API passes as classes or objects, for example from a notebook.
 
 The scenario refers to one as ``<python>.py:Class``. The reference has a meaning only in the process that passed the
-object, inside :meth:`SessionClasses.active`. Nothing is stored, and no name is looked up in a module, so a scenario or a
-results folder cannot reach any object that the caller did not pass.
+object, inside :meth:`SessionClasses.activate`. Nothing is stored, and no name is looked up in a module, so a scenario or
+a results folder cannot reach any object that the caller did not pass.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class SessionClasses:
         self.token = secrets.token_hex(32)
         self._snapshot = PluginSnapshot()
 
-    def reference(self, policy: Any) -> str:
+    def register(self, policy: Any) -> str:
         """Register a class or an object and return its reference. Others of the same name are numbered from 2."""
         name = re.sub(r"\W|^(?![A-Za-z_])", "_", (policy if isinstance(policy, type) else type(policy)).__name__)
         references = (f"{PREFIX}{name}{f'_{number}' if number > 1 else ''}" for number in count(1))
@@ -45,7 +45,7 @@ class SessionClasses:
         self._snapshot.reset()
 
     @contextmanager
-    def active(self) -> Iterator[None]:
+    def activate(self) -> Iterator[None]:
         """Let scenarios that are loaded in the block refer to these policies. Afterwards their state is as before."""
         token = _active.set(self)
         try:
@@ -59,6 +59,6 @@ class SessionClasses:
 _active: ContextVar[SessionClasses | None] = ContextVar("session_classes", default=None)
 
 
-def active_classes() -> SessionClasses | None:
+def get_active_classes() -> SessionClasses | None:
     """The policies of the call in progress, if any."""
     return _active.get()

@@ -17,11 +17,17 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import Metric, without_kind
 from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import find_nearest, format_key_path, format_names
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.model import platform_model
-from feitian_sim.scenario.renamed import REMOVED, describe_renamed_metric, new_name
-from feitian_sim.scenario.source.overrides import key_path
-from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.model import build_platform_model
+from feitian_sim.scenario.renamed import REMOVED, describe_renamed_metric, find_new_name
+from feitian_sim.scenario.source.overrides import parse_key_path
+from feitian_sim.scenario.source.schema_walk import (
+    Branch,
+    index_fields,
+    list_branches,
+    list_inner_annotations,
+    rebuild_annotation,
+)
 
 #: Stands for a name that the user chooses, such as that of a task.
 NAME = "NAME"
@@ -55,7 +61,7 @@ class Explanation:
 
 def explain(key: str) -> Explanation:
     """Explain a dotted key (``pangu.placement``, ``faults.disk-fail.rate``) or a metric. Raises ScenarioError."""
-    metrics, name, metric, statistic = library(), without_kind(key), None, None
+    metrics, name, metric, statistic = build_metric_table(), without_kind(key), None, None
     # For any other name, split would first search for a similar metric, which is slow.
     if metrics.find(name) or metrics.find(name.rpartition(".")[0]):
         with suppress(ValueError):
@@ -65,49 +71,51 @@ def explain(key: str) -> Explanation:
             raise ScenarioError(message)
         return _explain_key(key)
     which = f"{statistic} of " if statistic else ""
-    inside = tuple((name, "") for name in metric.names()) if metric.statistics and not statistic else ()
+    inside = tuple((name, "") for name in metric.list_value_names()) if metric.statistics and not statistic else ()
     kind = "metric with many values" if metric.statistics else "metric"
     return Explanation(key, kind, _format_unit(metric, key), "", "", f"{which}{metric.definition}", inside)
 
 
 def _format_unit(metric: Metric, name: str) -> str:
     is_ratio = without_kind(metric.id).endswith("_ratio") and not name.endswith((".count", ".open"))
-    return "none (a ratio: 0.25 is 25%)" if is_ratio else metric.unit_of(name) or "count"
+    return "none (a ratio: 0.25 is 25%)" if is_ratio else metric.get_value_unit(name) or "count"
 
 
-def keys(prefix: str = "") -> list[str]:
+def list_scenario_keys(prefix: str = "") -> list[str]:
     """The keys under ``prefix``, for completion."""
-    return [name for name, _ in _explain_key(prefix).inside] if prefix else list(field_names(platform_model()))
+    return [name for name, _ in _explain_key(prefix).inside] if prefix else list(index_fields(build_platform_model()))
 
 
 def list_described_keys() -> Iterator[tuple[str, str]]:
     """Yield each scenario key and kind with its description. One that occurs in many places has its shortest path."""
-    pending = [("", [Branch(None, platform_model())])]
+    pending = [("", [Branch(None, build_platform_model())])]
     models: set[type[BaseModel]] = set()
     described: set[tuple[str, str]] = set()
     for key, found in pending:
         items = _unwrap_lists(found)
         for branch in items:
             if branch.model is None:
-                pending += [(f"{key}.NAME", list(branches(value))) for value in inner(branch, "NAME")]
+                pending += [
+                    (f"{key}.NAME", list(list_branches(value))) for value in list_inner_annotations(branch, "NAME")
+                ]
             elif branch.model not in models:
                 models.add(branch.model)
                 parent = f"{key}.{branch.tag}" if branch.tag and len(items) > 1 else key
                 if parent != key:
                     yield parent, _format_docstring(branch.model)
-                for name, field in field_names(branch.model).items():
+                for name, field in index_fields(branch.model).items():
                     path, text = f"{parent}.{name}".lstrip("."), format_text(field.description)
-                    pending.append((path, list(branches(annotation_of(field)))))
+                    pending.append((path, list(list_branches(rebuild_annotation(field)))))
                     if text and (name, text) not in described:
                         described.add((name, text))
                         yield path, text
 
 
 def _explain_key(key: str) -> Explanation:
-    path = key_path(key.replace("[]", ""))
+    path = parse_key_path(key.replace("[]", ""))
     if path is None:
         raise ScenarioError(f"{key!r} is not a key: write, for example, pangu.repair.rate or faults.disk-fail")
-    found, field = [Branch(None, platform_model())], None
+    found, field = [Branch(None, build_platform_model())], None
     # Defaults that the enclosing mapping sets for its keys, where they differ from the keys' own defaults.
     given: dict[str, Any] = {}
     own, chosen = "", False
@@ -117,7 +125,7 @@ def _explain_key(key: str) -> Explanation:
         # A kind hides the keys of the same name in other kinds: ``load.read`` is the load, not the weight of reads.
         items = [branch for branch in _unwrap_lists(found) if branch.tag == part] or _unwrap_lists(found)
         named_values = _list_named_values(items)
-        value_keys = [name for branch in named_values if branch.model for name in field_names(branch.model)]
+        value_keys = [name for branch in named_values if branch.model for name in index_fields(branch.model)]
         if part in value_keys and not any(following in value_keys for following in path[depth + 1 : depth + 2]):
             # The name is left out, as in ``statistics.low``.
             items = named_values
@@ -125,7 +133,7 @@ def _explain_key(key: str) -> Explanation:
         if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
             continue
         if not steps:
-            raise ScenarioError(_no_such_key(format_key_path(path[:depth]), str(part), found))
+            raise ScenarioError(_describe_unknown_key(format_key_path(path[:depth]), str(part), found))
         # A kind in a list has no default: the list has.
         is_kind = all(at is None and step.tag == part for step, at in steps)
         chosen = is_kind
@@ -134,7 +142,7 @@ def _explain_key(key: str) -> Explanation:
         here = given.get(str(part))
         own = "" if here is None or isinstance(here, dict) else describe(here).strip("'").replace(".0/", "/")
         given = here if isinstance(here, dict) else _set_by_default(field)
-    explanation = _explanation(key, found, field)
+    explanation = _build_explanation(key, found, field)
     return replace(explanation, default=own) if own else explanation
 
 
@@ -154,20 +162,24 @@ def explain_model(name: str, model: type[BaseModel], kind: str) -> Explanation:
 
 def explain_options(model: type[BaseModel]) -> list[Explanation]:
     """Explain each option of a pluggable policy in full."""
-    fields = field_names(model).items()
-    return [_explanation(name, list(branches(annotation_of(field))), field) for name, field in fields if name != "kind"]
+    fields = index_fields(model).items()
+    return [
+        _build_explanation(name, list(list_branches(rebuild_annotation(field))), field)
+        for name, field in fields
+        if name != "kind"
+    ]
 
 
-def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
+def _describe_unknown_key(parent: str, part: str, found: list[Branch]) -> str:
     names = [name for name, _ in _list_names_below(found)]
     before = f"{parent}." if parent else ""
     if remedy := REMOVED.get(before + part):
         return f"{before}{part} was removed: {remedy}"
     # ``load.file_size`` is a key too, of whatever kind of load.
-    below = [name for branch in _unwrap_lists(found) if branch.model for name in field_names(branch.model)]
-    if new := new_name(part, [*names, *below], parent):
+    below = [name for branch in _unwrap_lists(found) if branch.model for name in index_fields(branch.model)]
+    if new := find_new_name(part, [*names, *below], parent):
         return f"{before}{part} was renamed to {before}{new}"
-    metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
+    metrics = [name.removeprefix(before) for name in build_metric_table().list_ids() if name.startswith(before)]
     near = find_nearest(part, [*names, *below, *metrics])
     hint = f"; did you mean {before + near!r}?" if near else ""
     what = f"{part!r} in {parent}" if parent else f"key or metric {part!r}"
@@ -178,14 +190,24 @@ def _unwrap_lists(found: Iterable[Branch]) -> list[Branch]:
     """Replace lists by their items, so that ``faults.rate`` needs no index."""
     result: list[Branch] = []
     for branch in found:
-        item = inner(branch, 0) if branch.model is None and get_origin(branch.annotation) in (tuple, list) else []
-        result += _unwrap_lists(part for annotation in item for part in branches(annotation)) if item else [branch]
+        item = (
+            list_inner_annotations(branch, 0)
+            if branch.model is None and get_origin(branch.annotation) in (tuple, list)
+            else []
+        )
+        result += _unwrap_lists(part for annotation in item for part in list_branches(annotation)) if item else [branch]
     return result
 
 
 def _list_named_values(mappings: Iterable[Branch]) -> list[Branch]:
     """Return the types of the values of those ``mappings`` whose keys are names that the user chooses."""
-    return [step for branch in mappings if not branch.model for value in inner(branch, NAME) for step in branches(value)]
+    return [
+        step
+        for branch in mappings
+        if not branch.model
+        for value in list_inner_annotations(branch, NAME)
+        for step in list_branches(value)
+    ]
 
 
 def _is_name_of_item(found: list[Branch], part: str) -> bool:
@@ -199,18 +221,20 @@ def _follow_name(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, 
     if branch.tag == part and not chosen:
         return [(branch, None)]
     if branch.model is not None:
-        fields = field_names(branch.model)
+        fields = index_fields(branch.model)
         field = fields.get(part)
         if field is None and (wrapped := getattr(branch.model, "short_for", None)):
             # The wrapped value may be written directly.
             return [
-                step for kind in branches(annotation_of(fields[wrapped])) for step in _follow_name(kind, part, chosen)
+                step
+                for kind in list_branches(rebuild_annotation(fields[wrapped]))
+                for step in _follow_name(kind, part, chosen)
             ]
-        return [(step, field) for step in branches(annotation_of(field))] if field is not None else []
-    return [(step, None) for annotation in inner(branch, part) for step in branches(annotation)]
+        return [(step, field) for step in list_branches(rebuild_annotation(field))] if field is not None else []
+    return [(step, None) for annotation in list_inner_annotations(branch, part) for step in list_branches(annotation)]
 
 
-def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Explanation:
+def _build_explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Explanation:
     values = [branch for branch in found if branch.annotation is not type(None)]
     models = [branch.model for branch in values if branch.model]
     description = format_text(field.description) if field else ""
@@ -240,10 +264,10 @@ def _format_default(field: FieldInfo) -> str:
 
 def _describe_types(branch: Branch) -> list[str]:
     """Describe the allowed types of a key. A constant may be written as a mapping or as a bare value."""
-    value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
+    value = index_fields(branch.model).get("value") if branch.model and branch.tag == "constant" else None
     drawn = ["{between: [low, high]}, drawn for each injection"] if DRAWN in branch.metadata else []
     return [
-        *(_describe_type(step) for step in (branches(annotation_of(value)) if value else ())),
+        *(_describe_type(step) for step in (list_branches(rebuild_annotation(value)) if value else ())),
         _describe_type(branch),
         *drawn,
     ]
@@ -286,12 +310,12 @@ def _list_names_below(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
         named = [(tag or "", _format_docstring(model)) for tag, model in items]
     else:
         every = [
-            (name, format_text(field.description)) for _, model in items for name, field in field_names(model).items()
+            (name, format_text(field.description)) for _, model in items for name, field in index_fields(model).items()
         ]
         # For a member of a tagged union, ``kind`` adds no information.
         named = [(name, text) for name, text in every if text or name != "kind"]
     # If several kinds have the same key, the first is shown.
-    return tuple((name, _first_sentence(text)) for name, text in dict(reversed(named)).items())[::-1]
+    return tuple((name, _extract_first_sentence(text)) for name, text in dict(reversed(named)).items())[::-1]
 
 
 def format_text(text: str | None) -> str:
@@ -305,5 +329,5 @@ def _format_docstring(model: type[BaseModel]) -> str:
     return format_text(origin.__doc__)
 
 
-def _first_sentence(text: str | None) -> str:
+def _extract_first_sentence(text: str | None) -> str:
     return " ".join((text or "").split()).split(". ")[0].rstrip(".")

@@ -20,12 +20,19 @@ from feitian_sim.faults.triggers import list_declared_records
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.invariants import ids_and_names, list_invariants
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.reference.explain import Explanation, explain, explain_model, explain_options, format_text, keys
+from feitian_sim.scenario.invariants import list_ids_and_names, list_invariants
+from feitian_sim.scenario.metrics import build_metric_table
+from feitian_sim.scenario.reference.explain import (
+    Explanation,
+    explain,
+    explain_model,
+    explain_options,
+    format_text,
+    list_scenario_keys,
+)
 from feitian_sim.scenario.reference.preset_list import list_presets
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
-from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, get_subject_type
 
 #: Modules with facts that are neither named ``*facts`` nor in a package ``facts``.
 _OTHER_MODULES = (
@@ -75,21 +82,21 @@ _UNITS = {"_bytes": "bytes", "_bps": "bit/s", "_ratio": "ratio"}
 
 
 @cache
-def fact_kinds() -> Mapping[str, type[Fact]]:
+def collect_fact_kinds() -> Mapping[str, type[Fact]]:
     """Every kind of fact by its name, in order."""
     root = Path(__file__).parents[2]
     paths = [*root.rglob("*facts.py"), *root.rglob("facts/[!_]*.py")]
     files = (path.relative_to(root).with_suffix("") for path in paths)
-    found = {
+    kinds = {
         item.kind: item
         for name in (*_OTHER_MODULES, *(".".join(file.parts) for file in files))
         for item in vars(import_module(f"feitian_sim.{name}")).values()
         if isinstance(item, type) and issubclass(item, Fact) and item is not Fact
     }
-    return dict(sorted(found.items()))
+    return dict(sorted(kinds.items()))
 
 
-def meanings(name: str) -> tuple[Explanation, ...]:
+def list_meanings(name: str) -> tuple[Explanation, ...]:
     """Return an explanation for each thing called ``name``.
 
     If there is none, raises ScenarioError with the closest known name.
@@ -100,42 +107,53 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         row = DESIGN_ROWS[name]
         kind = "a row of `feitian assess`" + (f"; {row.better} is better" if row.better else "")
         return (Explanation(name, kind, row.unit, "", "", row.definition),)
-    found: list[Explanation] = []
+    explanations: list[Explanation] = []
     rejection: ScenarioError | None = None
     try:
-        found.append(explain(name))
+        explanations.append(explain(name))
     except ScenarioError as error:
         rejection = error
-    if name in fact_kinds():
-        found.append(_explain_facts(fact_kinds()[name]))
+    if name in collect_fact_kinds():
+        explanations.append(_explain_facts(collect_fact_kinds()[name]))
     if metric := METRICS.get(name) or GAUGES.get(name):
-        found.append(Explanation(name, f"a metric of each {subject_of(name)}", metric.unit, "", "", metric.definition))
+        explanations.append(
+            Explanation(name, f"a metric of each {get_subject_type(name)}", metric.unit, "", "", metric.definition)
+        )
     if name in ROLES:
-        found.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
+        explanations.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
     for invariant in list_invariants():
         if invariant.is_among([name]):
             subject = "recovery" if invariant.when == "liveness" else "safety"
             kind = f"an invariant of {subject} (id {invariant.id}, name {invariant.name})"
-            found.append(
+            explanations.append(
                 Explanation(
-                    name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it checked: {invariant.advice()}."
+                    name,
+                    kind,
+                    "",
+                    "",
+                    "",
+                    f"It claims: {invariant.claim}.\n  To have it checked: {invariant.suggest_remedy()}.",
                 )
             )
     for key, table in CHOICES.items():
         if name in table:
-            found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
+            explanations.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
     for preset in list_presets():
         if name == preset.name:
             values = tuple((key, json.dumps(value).strip('"')) for key, value in preset.values.items())
             text = preset.meaning + "." + f" To change a value, write {{preset: {name}, KEY: VALUE}}." * bool(values)
-            found.append(Explanation(name, f"{preset.noun}, as in {preset.key}: {name}", "", "", "", text, values))
+            explanations.append(Explanation(name, f"{preset.noun}, as in {preset.key}: {name}", "", "", "", text, values))
     head = name.partition(".")[0]
-    found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
-    if not found and (module := list_declared_records(head).get(name)):
-        found.append(_explain_record(name, module))
-    if rejection is not None and not found:
+    explanations += [
+        explain(f"{section}.{name}")
+        for section in _LISTS
+        if head in list_scenario_keys(section) and _is_key(section, name)
+    ]
+    if not explanations and (module := list_declared_records(head).get(name)):
+        explanations.append(_explain_record(name, module))
+    if rejection is not None and not explanations:
         raise ScenarioError(_with_nearest(name, str(rejection))) from None
-    return tuple(found)
+    return tuple(explanations)
 
 
 def _explain_policy_key(name: str) -> tuple[Explanation, ...]:
@@ -155,17 +173,28 @@ def _explain_policy_key(name: str) -> tuple[Explanation, ...]:
 def _is_key(section: str, name: str) -> bool:
     # ``nuwa.log`` is a key of the scenario and none of the load that is called nuwa.
     head, _, rest = name.partition(".")
-    return not rest or rest.partition(".")[0] in keys(f"{section}.{head}")
+    return not rest or rest.partition(".")[0] in list_scenario_keys(f"{section}.{head}")
 
 
 def _with_nearest(name: str, rejection: str) -> str:
     if " was removed: " in rejection or " was renamed to " in rejection:
         return rejection
-    ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
+    ids = [id_ for table in CHOICES.values() for id_ in table] + [
+        id_ for section in _LISTS for id_ in list_scenario_keys(section)
+    ]
     ids += list_declared_records(name.partition(".")[0]) if name != name.lower() else ()
     near = find_nearest(
         name,
-        [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(list_invariants())],
+        [
+            *list_scenario_keys(),
+            *build_metric_table().list_ids(),
+            *collect_fact_kinds(),
+            *METRICS,
+            *GAUGES,
+            *ROLES,
+            *ids,
+            *list_ids_and_names(list_invariants()),
+        ],
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", rejection)

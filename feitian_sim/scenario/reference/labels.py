@@ -17,7 +17,7 @@ from ruamel.yaml import YAML
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.runtime.load_limits import LOAD_LIMITS, Wait
 from feitian_sim.scenario.design_rows import ANY_UNIT, DESIGN_ROWS, LEVELS
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import Explanation, explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -92,9 +92,9 @@ def _index_labels() -> Mapping[str, list[Explanation]]:
             meanings.append(explanation)
     # The rows that a scenario asks for have the labels of their metrics.
     declared = set(index)
-    metrics = library()
+    metrics = build_metric_table()
     for metric in metrics:
-        for name in metric.names():
+        for name in metric.list_value_names():
             label = metrics.label(name)
             if _normalize(label) not in declared:
                 explanation = Explanation(

@@ -12,7 +12,7 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue
 from pydantic_core import core_schema
 
 from feitian_sim.kernel.settings.merge import REPLACE
-from feitian_sim.scenario.model import platform_model
+from feitian_sim.scenario.model import build_platform_model
 from feitian_sim.scenario.source.extends import PRESETS
 
 DIALECT = "http://json-schema.org/draft-07/schema#"
@@ -45,9 +45,9 @@ class _Generator(GenerateJsonSchema):
         return inner if inner.get("type") == "string" else {"anyOf": [inner, {"type": ["string", "number"]}]}
 
 
-def scenario_schema() -> dict[str, Any]:
+def build_scenario_schema() -> dict[str, Any]:
     """The schema as a JSON document."""
-    schema = platform_model().model_json_schema(schema_generator=_Generator, by_alias=True)
+    schema = build_platform_model().model_json_schema(schema_generator=_Generator, by_alias=True)
     schema["$schema"] = DIALECT
     schema["title"] = "Feitian scenario"
     schema["properties"]["extends"] = {

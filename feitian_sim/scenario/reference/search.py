@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.invariants import list_invariants
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import format_text, list_described_keys
-from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, fact_kinds
+from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, collect_fact_kinds
 from feitian_sim.scenario.subsystems import GAUGES
 from feitian_sim.shennong.metric_catalogue import METRICS
 
@@ -27,15 +27,17 @@ class Entry:
     meaning: str
 
 
-def entries() -> Iterator[Entry]:
+def list_entries() -> Iterator[Entry]:
     """Yield every role, metric, key, policy, table of facts, gauge and invariant."""
     yield from (Entry(name, "role", text) for name, text in ROLES.items())
-    yield from (Entry(metric.id, "metric", format_text(f"{metric.label}: {metric.definition}")) for metric in library())
+    yield from (
+        Entry(metric.id, "metric", format_text(f"{metric.label}: {metric.definition}")) for metric in build_metric_table()
+    )
     yield from (Entry(row.name, "metric", format_text(f"{row.label}: {row.definition}")) for row in DESIGN_ROWS.values())
     yield from (Entry(key, "key", text) for key, text in list_described_keys())
     for table in CHOICES.values():
         yield from (Entry(name, "policy", format_text(policy.__doc__)) for name, policy in table.items())
-    yield from (Entry(name, "facts", format_text(what.__doc__)) for name, what in fact_kinds().items())
+    yield from (Entry(name, "facts", format_text(what.__doc__)) for name, what in collect_fact_kinds().items())
     yield from (Entry(name, "gauge", gauge.definition) for gauges in (METRICS, GAUGES) for name, gauge in gauges.items())
     yield from (Entry(item.name, "invariant", item.claim) for item in list_invariants())
 

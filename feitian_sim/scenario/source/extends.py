@@ -13,12 +13,12 @@ from feitian_sim.kernel.problem import DICT_NAME, Problem
 from feitian_sim.kernel.settings.data_files import is_within
 from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.model import platform_model
+from feitian_sim.scenario.model import build_platform_model
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.layers import apply_layer
 from feitian_sim.scenario.source.parse import read
 from feitian_sim.scenario.source.yaml_nodes import Source
-from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
+from feitian_sim.trust import NEEDS_TRUST, Trust, get_trust_level
 
 KEY = "extends"
 #: The presets by name, and how the file of a position in one of them starts.
@@ -34,7 +34,7 @@ def read_extended(path: Origin, shown: str | None = None) -> tuple[Source, list[
     Raises ScenarioProblems when a file of the chain cannot be read, or extends itself.
     """
     if isinstance(path, InMemory):
-        return apply_extends(path.source(), [], path.parent / DICT_NAME, DICT_NAME, ())
+        return apply_extends(path.build_source(), [], path.parent / DICT_NAME, DICT_NAME, ())
     return _read(path, shown or str(path), ())
 
 
@@ -48,9 +48,9 @@ def apply_extends(
     """Merge into ``source`` what it extends. ``chain``: the files that extend ``path``, which is ``shown`` so."""
     if KEY not in source.data:
         base = Source({})
-        apply_layer(base, source, platform_model())
+        apply_layer(base, source, build_platform_model())
         return base, problems
-    place = source.value((KEY,))
+    place = source.locate_value((KEY,))
     name = source.data.pop(KEY)
     source.forget((KEY,))
     if not isinstance(name, str) or not name:
@@ -64,7 +64,7 @@ def apply_extends(
     elif name.isidentifier() and not target.exists():
         message = f"there is no preset or file {name!r} (presets: {', '.join(PRESETS)})"
         raise ScenarioProblems([*problems, Problem(place, message, KEY)])
-    elif trust_level() is Trust.NONE and not is_within(target, path.parent):
+    elif get_trust_level() is Trust.NONE and not is_within(target, path.parent):
         raise ScenarioProblems([*problems, Problem(place, f"{name} is outside the results folder: {NEEDS_TRUST}", KEY)])
     if target.resolve() in chain:
         message = f"{name} extends itself, through {' -> '.join(file.name for file in chain)}"
@@ -74,7 +74,7 @@ def apply_extends(
     except ScenarioProblems as error:
         reason = Problem(place, f"the file that this one extends has problems: {name}", KEY)
         raise ScenarioProblems([*problems, reason, *error.problems]) from None
-    apply_layer(base, source, platform_model())
+    apply_layer(base, source, build_platform_model())
     if name in PRESETS:
         base.preset = name
     return base, found + problems

@@ -11,7 +11,7 @@ from pydantic import BaseModel
 
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.source.overrides import apply, format_replacement, key_path, locate_override
+from feitian_sim.scenario.source.overrides import apply, format_replacement, locate_override, parse_key_path
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 VARIANT = "variant"
@@ -43,8 +43,8 @@ class Expansion:
         setting = self.settings.get(problem.position)
         if setting is None:
             return problem
-        inner = (key_path(problem.key) or ())[len(key_path(setting.key) or ()) :]
-        position = setting.fragment.value((setting.key, *inner))
+        inner = (parse_key_path(problem.key) or ())[len(parse_key_path(setting.key) or ()) :]
+        position = setting.fragment.locate_value((setting.key, *inner))
         return replace(problem, position=position, message=f"{setting.title}: {problem.message}")
 
 
@@ -70,7 +70,7 @@ def expand_fragments(source: Source, overrides: Sequence[str], model: type[BaseM
             known = f"the {section} are {', '.join(map(str, names))}" if names else f"define it under {section}"
             raise ScenarioProblems([Problem(Position(f"--set {key}"), f"there is no {key} {name!r}: {known}", key)])
         expanded += [f"{setting}={json.dumps(value, ensure_ascii=False)}" for setting, value in fragments[name].items()]
-        fragment = current.part((section, name))
+        fragment = current.extract_part((section, name))
         for setting in map(str, fragment.data):
             settings[locate_override(setting)] = _Setting(f"{key} {name!r}", fragment, setting)
         # The result is this one point, so a study of it has no other.

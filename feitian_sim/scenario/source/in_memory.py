@@ -25,7 +25,7 @@ class InMemory:
         """The same scenario, independent of the current folder."""
         return InMemory(self.text, self.parent.absolute())
 
-    def source(self) -> Source:
+    def build_source(self) -> Source:
         """A new copy of the data. The position of each value is its key path."""
         data = {key: value for key, value in json.loads(self.text).items() if not key.startswith("x-")}
         places = {path: Position(f"{DICT_NAME} {format_key_path(path)}".rstrip()) for path in index_values(data)}
@@ -36,6 +36,6 @@ class InMemory:
 Origin = Path | InMemory
 
 
-def origin_of(scenario: str | Origin) -> Origin:
+def convert_to_origin(scenario: str | Origin) -> Origin:
     """Convert a file name to a path, and pass anything else through."""
     return scenario if isinstance(scenario, InMemory) else Path(scenario)

@@ -11,7 +11,7 @@ from pydantic import BaseModel
 from feitian_sim.kernel.problem import Position
 from feitian_sim.kernel.settings.merge import KIND, PRESET, REPLACE, MergeSchema, OneValue, merge
 from feitian_sim.runtime.lint import KeyPath
-from feitian_sim.scenario.source.schema_walk import Branch, branches, field_names, inner
+from feitian_sim.scenario.source.schema_walk import Branch, index_fields, list_branches, list_inner_annotations
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 
 #: Keys that state the same thing in two ways, each with the name of the other.
@@ -56,7 +56,7 @@ class KeySchema(MergeSchema):
             return False
         # A key can have several types: the ``service`` of a load is a distribution of times, or a service of Fuxi.
         sections = (branch.model for branch in allowed if branch.model and not is_one_value(branch))
-        return not (isinstance(value, dict) and any(value.keys() <= field_names(model).keys() for model in sections))
+        return not (isinstance(value, dict) and any(value.keys() <= index_fields(model).keys() for model in sections))
 
     def expand(self, value: Any) -> dict[str, Any]:
         """Return the mapping for which a number, or the name of a preset, kind or policy, is short."""
@@ -74,7 +74,7 @@ class KeySchema(MergeSchema):
         if not self.path:
             return None
         for parent in _list_branches(KeySchema(self.model, self.path[:-1])):
-            field = field_names(parent.model).get(str(self.path[-1])) if parent.model else None
+            field = index_fields(parent.model).get(str(self.path[-1])) if parent.model else None
             if field is not None and field.discriminator == KIND:
                 return getattr(field.get_default(call_default_factory=True, validated_data={}), KIND, None)
         return None
@@ -85,7 +85,7 @@ class KeySchema(MergeSchema):
 
     def accepts_key(self, key: str) -> bool:
         """Return whether the value can be a mapping with ``key``."""
-        return any(branch.annotation is Any or inner(branch, key) for branch in _list_branches(self))
+        return any(branch.annotation is Any or list_inner_annotations(branch, key) for branch in _list_branches(self))
 
     @property
     def _is_policy(self) -> bool:
@@ -100,12 +100,12 @@ def is_one_value(branch: Branch) -> bool:
 @lru_cache(maxsize=1024)
 def _list_branches(schema: KeySchema) -> tuple[Branch, ...]:
     if not schema.path:
-        return tuple(branches(schema.model))
+        return tuple(list_branches(schema.model))
     if schema.path == _LIST_OVERRIDE:
         return _list_branches(KeySchema(schema.model, _MACHINE))
     parents = _list_branches(KeySchema(schema.model, schema.path[:-1]))
-    annotations = [annotation for parent in parents for annotation in inner(parent, schema.path[-1])]
-    return tuple(branch for annotation in annotations for branch in branches(annotation))
+    annotations = [annotation for parent in parents for annotation in list_inner_annotations(parent, schema.path[-1])]
+    return tuple(branch for annotation in annotations for branch in list_branches(annotation))
 
 
 def merge_layer(data: dict[str, Any], layer: dict[str, Any], model: type[BaseModel]) -> dict[str, Any]:

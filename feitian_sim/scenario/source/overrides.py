@@ -33,7 +33,7 @@ def split(text: str) -> tuple[KeyPath, Any]:
     name, equals, value = text.partition("=")
     if not equals or not name.strip():
         raise _create_error(text, "write key=value, for example cluster.racks=20")
-    path = key_path(name)
+    path = parse_key_path(name)
     if path is None:
         raise _create_error(name, "not a key: write, for example, pangu.replicas or faults[0].at")
     try:
@@ -45,7 +45,7 @@ def split(text: str) -> tuple[KeyPath, Any]:
     return path, source.data
 
 
-def key_path(name: str) -> KeyPath | None:
+def parse_key_path(name: str) -> KeyPath | None:
     """Parse ``"a.b[2]"`` into ``("a", "b", 2)``, or return None if the text is not a valid key."""
     path: list[str | int] = []
     position, text = 0, name.strip()
@@ -158,7 +158,7 @@ def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any
     _check_fits(base, part, path, depth)
     layer = {part: _build_layer(base.get(part), path, value, inner)}
     if schema.is_layer:
-        is_whole = depth + 1 == len(path) and KeySchema(schema.model, key_path(part) or ()).is_one_value(value)
+        is_whole = depth + 1 == len(path) and KeySchema(schema.model, parse_key_path(part) or ()).is_one_value(value)
         return base | {part: merge(None if is_whole else base.get(part), layer[part])}
     if part == KIND and any(isinstance(outer, int) for outer in schema.path):
         # `faults[0].kind` edits an item, whose time and target no layer below could supply.
@@ -179,7 +179,7 @@ def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> N
 def locate_override(override: str) -> Position:
     """Return the position that the problems of ``key=value`` have."""
     name = override.partition("=")[0]
-    path = key_path(name)
+    path = parse_key_path(name)
     return _place(format_key_path(path) if path else name)
 
 
@@ -203,7 +203,7 @@ def split_axes(settings: Sequence[str], varied: Sequence[str] = ()) -> tuple[tup
         key, equals, text = setting.partition("=")
         if not equals or not key.strip():
             raise _create_error(setting, "write key=value, or an axis as key=value,value")
-        values = _at_top_level(text)
+        values = _split_at_top_level(text)
         if len(values) == 1 and key.strip() not in axes and setting not in varied:
             single.append(setting)
             continue
@@ -214,7 +214,7 @@ def split_axes(settings: Sequence[str], varied: Sequence[str] = ()) -> tuple[tup
     return tuple(single), axes
 
 
-def _at_top_level(text: str) -> list[str]:
+def _split_at_top_level(text: str) -> list[str]:
     parts, depth, quote = [""], 0, ""
     for letter in text:
         if quote:

@@ -19,7 +19,7 @@ from ruamel.yaml.nodes import Node
 from ruamel.yaml.reader import ReaderError
 
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.kernel.settings.shipped_files import names_like
+from feitian_sim.kernel.settings.shipped_files import list_matching_names
 from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, create_error, mark
@@ -54,7 +54,7 @@ def parse(text: str, name: str) -> tuple[Source, list[Problem]]:
     """Parse a YAML document with data of any type. Raises ScenarioProblems if the text is not YAML."""
     walk = Walk(name)
     root = _compose(text, name)
-    data = None if root is None else walk.plain(root, ())
+    data = None if root is None else walk.convert_node(root, ())
     walk.values.setdefault((), Position(name, 1, 1))
     return Source(data, walk.keys, walk.values), walk.problems  # type: ignore[arg-type]
 
@@ -96,7 +96,7 @@ def _suggest_nearby_file(path: Path) -> str:
 
 
 def _suggest_example(path: Path) -> str:
-    commands = " or ".join(f"`feitian init --example {name}`" for name in names_like(path))
+    commands = " or ".join(f"`feitian init --example {name}`" for name in list_matching_names(path))
     return f" (an example has this name: {commands} copies it to {path.stem}.yaml)" if commands else ""
 
 
@@ -122,14 +122,14 @@ def _compose(text: str, name: str) -> Node | None:
         position = Position(name, before.count("\n") + 1, len(before) - before.rfind("\n"))
         raise create_error(position, f"character U+{ord(text[error.position]):04X} is not allowed in YAML") from None
     except MarkedYAMLError as error:
-        raise create_error(mark(name, error.problem_mark or error.context_mark), _yaml_message(error)) from None
+        raise create_error(mark(name, error.problem_mark or error.context_mark), _describe_yaml_error(error)) from None
     except RecursionError:
         raise create_error(Position(name), f"nested deeper than {MAX_DEPTH} levels") from None
     except (YAMLError, ValueError, TypeError, AttributeError, IndexError, AssertionError) as error:
         raise create_error(Position(name), f"not YAML: {error}") from None
 
 
-def _yaml_message(error: MarkedYAMLError) -> str:
+def _describe_yaml_error(error: MarkedYAMLError) -> str:
     problem = str(error.problem or "").strip()
     if "another document" in problem:
         return "a second document starts here: a scenario file holds one (remove the line ---)"

@@ -32,18 +32,18 @@ class Branch:
         return found if isinstance(found, type) and issubclass(found, BaseModel) else None
 
 
-def branches(annotation: Any, metadata: tuple[Any, ...] = ()) -> Iterator[Branch]:
+def list_branches(annotation: Any, metadata: tuple[Any, ...] = ()) -> Iterator[Branch]:
     """Yield the alternatives of ``annotation``, flattening unions and unwrapping ``Annotated``."""
     origin = get_origin(annotation)
     if hasattr(annotation, "__value__"):
-        yield from branches(annotation.__value__, metadata)
+        yield from list_branches(annotation.__value__, metadata)
     elif origin is Annotated:
         inner, *more = get_args(annotation)
-        yield from branches(inner, (*metadata, *more))
+        yield from list_branches(inner, (*metadata, *more))
     elif origin in (Union, types.UnionType):
         for part in get_args(annotation):
             # What annotates the whole union (a default, a discriminator) says nothing about one branch.
-            yield from branches(part)
+            yield from list_branches(part)
     else:
         tag = next((item.tag for item in metadata if isinstance(item, Tag)), None)
         yield Branch(tag or _get_kind(annotation), annotation, metadata)
@@ -57,21 +57,21 @@ def _get_kind(annotation: Any) -> str | None:
     return str(values[0]) if values else None
 
 
-def field_names(model: type[BaseModel]) -> dict[str, FieldInfo]:
+def index_fields(model: type[BaseModel]) -> dict[str, FieldInfo]:
     """The fields of a model by the name that a scenario uses."""
     return {field.alias or name: field for name, field in model.model_fields.items()}
 
 
-def annotation_of(field: FieldInfo) -> Any:
+def rebuild_annotation(field: FieldInfo) -> Any:
     """The annotation of a field with its metadata."""
     return field.rebuild_annotation()
 
 
-def inner(branch: Branch, part: str | int) -> list[Any]:
+def list_inner_annotations(branch: Branch, part: str | int) -> list[Any]:
     """Return the type annotation of key or index ``part`` inside ``branch``, as a list of zero or one item."""
     if branch.model is not None:
-        field = field_names(branch.model).get(str(part))
-        return [annotation_of(field)] if field is not None else []
+        field = index_fields(branch.model).get(str(part))
+        return [rebuild_annotation(field)] if field is not None else []
     origin, args = get_origin(branch.annotation), get_args(branch.annotation)
     if isinstance(origin, type) and issubclass(origin, Mapping):
         return [args[1]]
@@ -96,7 +96,7 @@ class Place:
 
 def locate(model: type[BaseModel], data: Any, loc: Sequence[str | int]) -> Place:
     """Follow a pydantic ``loc`` through data and annotations. Union tags in ``loc`` narrow the allowed types."""
-    allowed: list[Branch] = list(branches(model))
+    allowed: list[Branch] = list(list_branches(model))
     parents: list[Branch] = []
     path: list[str | int] = []
     rest: list[str | int] = []
@@ -106,7 +106,7 @@ def locate(model: type[BaseModel], data: Any, loc: Sequence[str | int]) -> Place
         if tagged and not narrowed:
             allowed, narrowed = tagged, True
             continue
-        below = [found for branch in allowed for found in inner(branch, part)]
+        below = [found for branch in allowed for found in list_inner_annotations(branch, part)]
         if not rest and _has(data, part):
             data = data[part]
             path.append(part)
@@ -118,7 +118,7 @@ def locate(model: type[BaseModel], data: Any, loc: Sequence[str | int]) -> Place
         else:
             continue
         parents = allowed
-        allowed = [branch for annotation in below for branch in branches(annotation)]
+        allowed = [branch for annotation in below for branch in list_branches(annotation)]
         narrowed = len(allowed) < 2
     return Place(tuple(path), tuple(rest), tuple(allowed), tuple(parents))
 

@@ -17,15 +17,15 @@ from pydantic_core import ErrorDetails
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.value_errors import describe, format_value_error
 from feitian_sim.runtime.lint import KeyPath, find_nearest, format_key_path, format_names
-from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
-from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate
+from feitian_sim.scenario.renamed import find_new_name, rename_or_suggestion
+from feitian_sim.scenario.source.schema_walk import Branch, Place, index_fields, list_branches, locate, rebuild_annotation
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: The keys with which the kinds of faults say how long they last.
 _ENDING_KEYS = ("duration", "restart_after", "replace_after")
 
 
-def problems_of(source: Source, model: type[BaseModel], errors: Iterable[ErrorDetails]) -> list[Problem]:
+def convert_errors_to_problems(source: Source, model: type[BaseModel], errors: Iterable[ErrorDetails]) -> list[Problem]:
     """Convert pydantic errors to problems, dropping errors that are only side effects of other errors."""
     placed = [(locate(model, source.data, error["loc"]), error) for error in errors]
     return [
@@ -70,7 +70,7 @@ def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place
 
 
 def _guess_intended_key(key: str, names: Sequence[str]) -> str | None:
-    return new_name(key, names) or find_nearest(key, names)
+    return find_new_name(key, names) or find_nearest(key, names)
 
 
 def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
@@ -82,31 +82,35 @@ def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place,
 
 
 def _list_keys(parents: Iterable[Branch]) -> list[str]:
-    return [name for branch in parents if branch.model for name in field_names(branch.model)]
+    return [name for branch in parents if branch.model for name in index_fields(branch.model)]
 
 
 def _create_problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
     kind, path = error["type"], place.path
     name = format_key_path(path)
     if kind == "extra_forbidden":
-        return Problem(source.key(path), _unknown_key(place), name)
+        return Problem(source.key(path), _describe_unknown_key(place), name)
     if kind == "missing":
         return Problem(source.key(path), _describe_missing_key(place), format_key_path((*path, *place.rest)))
     if kind == "union_tag_invalid":
         tagged = isinstance(error["input"], dict)
-        where = source.value((*path, "kind")) if tagged else source.value(path)
-        return Problem(where, _unknown_kind(name, place, str(error["ctx"]["tag"])), name)
+        where = source.locate_value((*path, "kind")) if tagged else source.locate_value(path)
+        return Problem(where, _describe_unknown_kind(name, place, str(error["ctx"]["tag"])), name)
     if kind == "union_tag_not_found":
-        return Problem(source.value(path), _no_kind(name, place, error["input"]), name)
+        return Problem(source.locate_value(path), _describe_missing_kind(name, place, error["input"]), name)
     tagged = len(_list_kinds(place)) > 1 and kind in {"model_attributes_type", "model_type", "dict_type"}
-    where = source.value(path)
-    message = _no_kind(name, place, error["input"]) if tagged else _value_message(place, error, where.text)
+    where = source.locate_value(path)
+    message = (
+        _describe_missing_kind(name, place, error["input"])
+        if tagged
+        else _describe_invalid_value(place, error, where.text)
+    )
     # A problem of --set names its key already, but not the keys within its value.
     is_named = not name or tagged or where.file == f"--set {name}"
     return Problem(where, message if is_named else f"{name}: {message}", name)
 
 
-def _unknown_key(place: Place) -> str:
+def _describe_unknown_key(place: Place) -> str:
     key = str(place.path[-1])
     names = _list_keys(place.parents)
     parent = format_key_path(place.path[:-1])
@@ -126,9 +130,9 @@ def _unknown_key(place: Place) -> str:
 def _find_accepting_section(key: str, parents: Iterable[Branch]) -> str | None:
     """Return the name of a sibling section that accepts ``key``, or None."""
     for branch in parents:
-        for name, field in field_names(branch.model).items() if branch.model else ():
-            inside = [part.model for part in branches(annotation_of(field)) if part.model]
-            if any(key in field_names(model) for model in inside):
+        for name, field in index_fields(branch.model).items() if branch.model else ():
+            inside = [part.model for part in list_branches(rebuild_annotation(field)) if part.model]
+            if any(key in index_fields(model) for model in inside):
                 return name
     return None
 
@@ -141,7 +145,7 @@ def _describe_missing_key(place: Place) -> str:
 
 
 def _describe_key(place: Place, key: str) -> str | None:
-    fields = [field_names(branch.model).get(key) for branch in place.parents if branch.model]
+    fields = [index_fields(branch.model).get(key) for branch in place.parents if branch.model]
     field = next((field for field in fields if field and field.description), None)
     if field is None:
         return None
@@ -153,11 +157,11 @@ def _list_kinds(place: Place) -> list[str]:
     return sorted(branch.tag for branch in place.allowed if branch.tag)
 
 
-def _unknown_kind(name: str, place: Place, found: str) -> str:
+def _describe_unknown_kind(name: str, place: Place, found: str) -> str:
     return f"{name}: there is no kind {found!r}{rename_or_suggestion(found, _list_kinds(place))}"
 
 
-def _no_kind(name: str, place: Place, found: Any) -> str:
+def _describe_missing_kind(name: str, place: Place, found: Any) -> str:
     kinds = format_names(_list_kinds(place))
     if isinstance(found, dict):
         example = (
@@ -167,7 +171,7 @@ def _no_kind(name: str, place: Place, found: Any) -> str:
     return f"{name} must be a mapping with a 'kind' (allowed: {kinds}); found {describe(found)}"
 
 
-def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
+def _describe_invalid_value(place: Place, error: ErrorDetails, written: str) -> str:
     kind = error["type"]
     if kind in {"literal_error", "enum"}:
         # The place of a mapping's key has the type of its value, so the allowed keys come from the error.
@@ -189,26 +193,28 @@ def _list_literals(place: Place) -> list[str]:
     return [str(value) for branch in place.allowed for value in get_args(branch.annotation)]
 
 
-def odd_values(source: Source, value: Any, data: Any, path: KeyPath = ()) -> Iterator[Problem]:
+def check_forbidden_values(source: Source, value: Any, data: Any, path: KeyPath = ()) -> Iterator[Problem]:
     """Report values that pydantic accepts but a scenario forbids: booleans as numbers, and non-finite numbers.
 
     ``value`` is the model (or a part of it) that was built from ``data``.
     """
     if isinstance(data, bool) and isinstance(value, (int, float)) and not isinstance(value, bool):
         yield Problem(
-            source.value(path),
+            source.locate_value(path),
             f"{format_key_path(path)}: must be a number; found {describe(data)}",
             format_key_path(path),
         )
     if isinstance(data, float) and not isfinite(data):
         yield Problem(
-            source.value(path), f"{format_key_path(path)}: must be a finite number; found {data}", format_key_path(path)
+            source.locate_value(path),
+            f"{format_key_path(path)}: must be a finite number; found {data}",
+            format_key_path(path),
         )
     if isinstance(data, dict):
         for key, item in data.items():
             inside = value.get(key) if isinstance(value, dict) else getattr(value, key, None)
-            yield from odd_values(source, inside, item, (*path, key))
+            yield from check_forbidden_values(source, inside, item, (*path, key))
     if isinstance(data, list):
         matched = value if isinstance(value, (tuple, list)) and len(value) == len(data) else [None] * len(data)
         for index, item in enumerate(data):
-            yield from odd_values(source, matched[index], item, (*path, index))
+            yield from check_forbidden_values(source, matched[index], item, (*path, index))

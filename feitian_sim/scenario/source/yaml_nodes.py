@@ -37,11 +37,11 @@ class Source:
         """Return the position of the key at ``path``, falling back to its nearest ancestor."""
         return self._find_nearest(path, self.keys)
 
-    def value(self, path: KeyPath) -> Position:
+    def locate_value(self, path: KeyPath) -> Position:
         """Return the position of the value at ``path``, falling back to its nearest ancestor."""
         return self._find_nearest(path, self.values)
 
-    def part(self, path: KeyPath) -> Source:
+    def extract_part(self, path: KeyPath) -> Source:
         """Return the mapping at ``path`` as a separate :class:`Source`, with key paths relative to it."""
         data, depth = self.data, len(path)
         for key in path:
@@ -50,7 +50,7 @@ class Source:
             {known[depth:]: place for known, place in places.items() if known[:depth] == path}
             for places in (self.keys, self.values)
         )
-        return Source(data, keys, {(): self.value(path), **values})
+        return Source(data, keys, {(): self.locate_value(path), **values})
 
     def _find_nearest(self, path: KeyPath, places: dict[KeyPath, Position]) -> Position:
         for length in range(len(path), -1, -1):
@@ -96,7 +96,7 @@ class Walk:
         self._count = 0
         self._open: list[Node] = []
 
-    def plain(self, node: Node, path: KeyPath) -> Any:
+    def convert_node(self, node: Node, path: KeyPath) -> Any:
         """Convert the YAML ``node`` at key path ``path`` to plain data."""
         position = mark(self.name, node.start_mark)
         self._spend(position)
@@ -123,7 +123,7 @@ class Walk:
     def _convert_sequence(self, node: SequenceNode, path: KeyPath) -> list[Any]:
         for index, item in enumerate(node.value):
             self.keys[*path, index] = mark(self.name, item.start_mark)
-        return [self.plain(item, (*path, index)) for index, item in enumerate(node.value)]
+        return [self.convert_node(item, (*path, index)) for index, item in enumerate(node.value)]
 
     def _convert_mapping(self, node: Node, path: KeyPath) -> dict[str, Any]:
         result: dict[str, Any] = {}
@@ -138,7 +138,7 @@ class Walk:
                 continue
             own[key] = position
             self.keys[*path, key] = position
-            result[key] = self.plain(value_node, (*path, key))
+            result[key] = self.convert_node(value_node, (*path, key))
         for inherited in self._list_merged_nodes(node):
             self._inherit(inherited, path, result)
         return result
@@ -169,7 +169,7 @@ class Walk:
             key = str(key_node.value)
             if key not in result:
                 self.keys[*path, key] = mark(self.name, key_node.start_mark)
-                result[key] = self.plain(value_node, (*path, key))
+                result[key] = self.convert_node(value_node, (*path, key))
         for inherited in self._list_merged_nodes(node):
             self._inherit(inherited, path, result)
         self._open.pop()

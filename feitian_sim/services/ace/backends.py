@@ -10,7 +10,7 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.ace.config import AceConfig
-from feitian_sim.services.ace.page_steps import object_name
+from feitian_sim.services.ace.page_steps import format_object_name
 from feitian_sim.services.ace.pages import GetObjectStep, ReadRowStep, TransactionStep, WriteRowStep
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.errors import BUCKET_ALREADY_EXISTS, OssError
@@ -18,7 +18,7 @@ from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.wiring import OtsCell
 from feitian_sim.services.rds.client import DatabaseClient
-from feitian_sim.services.rds.config import RecordsDataset, origin_of
+from feitian_sim.services.rds.config import RecordsDataset, resolve_origin
 from feitian_sim.services.rds.wiring import RdsCell
 
 _RETRY_NS = SECOND
@@ -39,24 +39,24 @@ class CellBackends:
         if databases is not None:
             there = databases.config.databases
             for database in there:
-                dataset = origin_of(database, there).dataset
+                dataset = resolve_origin(database, there).dataset
                 if isinstance(dataset, RecordsDataset):
                     self._records[database.name] = dataset.count
 
-    def tables(self, endpoint: Endpoint) -> TableClient:
+    def create_table_client(self, endpoint: Endpoint) -> TableClient:
         """See :class:`~.page_steps.Backends`."""
         return self._context.cell(OtsCell).client(endpoint)
 
-    def objects(self, endpoint: Endpoint, name: str) -> ObjectClient:
+    def create_object_client(self, endpoint: Endpoint, name: str) -> ObjectClient:
         """See :class:`~.page_steps.Backends`."""
         resolver = self._context.cell(NuwaCell).agent(endpoint.machine).resolver
         return ObjectClient(endpoint, resolver, self._context.cell(OssCell).config.client, name=f"ace.{name}")
 
-    def database(self, endpoint: Endpoint, database: str, name: str) -> DatabaseClient:
+    def create_database_client(self, endpoint: Endpoint, database: str, name: str) -> DatabaseClient:
         """See :class:`~.page_steps.Backends`."""
-        return self._context.cell(RdsCell).client_of(endpoint, database, name)
+        return self._context.cell(RdsCell).create_client_for(endpoint, database, name)
 
-    def records_in(self, table: str) -> int:
+    def count_records(self, table: str) -> int:
         """See :class:`~.page_steps.Backends`."""
         return self._records.get(table, 0)
 
@@ -71,7 +71,7 @@ class Content:
             page
             for application in config.applications
             for version in application.versions
-            for page in application.pages_of(version.version).values()
+            for page in application.merge_pages(version.version).values()
         ]
         self._steps = [step for page in pages for step in page.steps]
         steps = [step for step in self._steps if isinstance(step, GetObjectStep)]
@@ -89,7 +89,7 @@ class Content:
             rds = self._context.cell(RdsCell)
             for database in rds.config.databases:
                 if database.name in used and database.restore is None:
-                    then = partial(rds.when_ready, database.name, then)
+                    then = partial(rds.call_when_ready, database.name, then)
         self.write(then)
 
     def write(self, then: Callable[[], object]) -> None:
@@ -111,8 +111,8 @@ class Content:
 
     def _fill(self, client: ObjectClient, bucket: str, size_bytes: int, left: Iterator[int]) -> Steps:
         for number in left:
-            content = client.new_content(size_bytes)
-            yield from self._retry(partial(client.put, bucket, object_name(number), content))
+            content = client.create_content(size_bytes)
+            yield from self._retry(partial(client.put, bucket, format_object_name(number), content))
 
     def _retry(self, operation: Callable[[], Steps]) -> Steps:
         """Retry an operation until it succeeds."""

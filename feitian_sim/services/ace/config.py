@@ -8,10 +8,10 @@ from typing import Annotated, Literal
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, create_client_field
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.releases import Version
@@ -25,13 +25,13 @@ class HealthConfig(StrictModel):
     """Settings for the health checks that routers run on an application's VM instances."""
 
     every: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Time between two checks of an instance by a router, in time units; default 5s. Source: the real "
         "service's load balancer checks every 2s, AWS's every 30s.",
     )
     timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("2s"),
+        default=mark_as_text("2s"),
         gt=0,
         description="A check fails without an answer within this time, in time units; default 2s. A check never waits "
         "for threads or the CPU. Source: as every.",
@@ -84,24 +84,24 @@ class RoutingConfig(ClientPolicyConfig):
         description="Whether all requests of a user's visit go to the same instance, as long as it is healthy; default "
         "false.",
     )
-    attempt_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = client_key(
+    attempt_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = create_client_field(
         "attempt_timeout",
         "10s",
         "own assumption; proxy_read_timeout of nginx is 60s",
         note="It is also the deadline of the page's OTS, OSS and RDS steps. The error is 504.",
     )
-    attempts: Annotated[int, Times(2)] = client_key(
+    attempts: Annotated[int, Times(2)] = create_client_field(
         "attempts",
         2,
         "own assumption",
         note="A retry goes to another instance; a page that writes is retried only if it has certainly not started.",
     )
     backoff: Annotated[Duration, OneOf("20ms")] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Backoff before the first retry, before jitter, in time units; default 0s: every retry is immediate. "
         "Source: proxy_next_upstream of nginx.",
     )
-    retry_budget: Annotated[Ratio | None, OneOf(None)] = client_key(
+    retry_budget: Annotated[Ratio | None, OneOf(None)] = create_client_field(
         "retry_budget", "20%", "the share in Finagle's RetryBudget"
     )
     admission: Annotated[
@@ -115,13 +115,13 @@ class RoutingConfig(ClientPolicyConfig):
         description="Admission policy of the queue in each router; rejected requests get the error 503.",
     )
     queue_timeout: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("5s"),
+        default=mark_as_text("5s"),
         gt=0,
         description="Longest wait in that queue, in time units; default 5s. Then the user gets the error 503. Source: "
         "timeout queue of HAProxy, which is that of a connection, 5s.",
     )
     reload: Annotated[Duration, Times(0.5)] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         description="Time from the update that an instance joins or leaves until a router acts on it, in time "
         "units; default 1s. Source: own assumption: a reload of its configuration.",
     )
@@ -153,17 +153,17 @@ class ScaleConfig(StrictModel):
         "horizontal pod autoscaler of Kubernetes.",
     )
     cool_down_out: Annotated[Duration, Times(0.5, 2), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("1m"),
+        default=mark_as_text("1m"),
         description="Time after instances were added until more are, in time units; default 1m. Source: own assumption, "
         "above the start of an instance.",
     )
     cool_down_in: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         description="Instances are removed only down to the highest number that the load needed within this time, in "
         "time units; default 5m. Source: the downscale stabilization window of Kubernetes.",
     )
     metric_window: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("15s"),
+        default=mark_as_text("15s"),
         description="Shortest time over which cpu, requests and (unless immediate) in_flight are averaged, in time "
         "units; default 15s. Source: --metric-resolution in the manifest of Kubernetes' metrics-server.",
     )
@@ -174,7 +174,7 @@ class ScaleConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _one_target(self) -> ScaleConfig:
+    def _check_target_and_bounds(self) -> ScaleConfig:
         if sum(target is not None for target in (self.cpu, self.requests, self.in_flight)) != 1:
             raise ValueError("exactly one of cpu, requests and in_flight is needed: what each instance is to carry")
         if self.min > self.max:
@@ -194,18 +194,18 @@ class RolloutConfig(StrictModel):
         "replaced at once. Source: maxSurge of Kubernetes, 25%.",
     )
     soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         description="Time for which a new instance must have been healthy before it replaces another one, in time units; "
         "default 10s. Source: minReadySeconds of Kubernetes, which is 0.",
     )
     drain: Annotated[Duration, Times(2), Acts.PAUSE, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         description="Time from the update that an instance leaves until it is stopped, in time units; default 10s. If it "
         "is shorter than reload, routers send requests to an instance that is gone. Source: deregistration delay of AWS, "
         "300s.",
     )
     healthy_within: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         gt=0,
         description="A version of which no further instance gets healthy for this long, not counting soak, is rolled "
         "back, and an instance that is unhealthy for this long is replaced; in time units; default 5m. Source: "
@@ -287,27 +287,27 @@ class ApplicationConfig(StrictModel):
     routing: RoutingConfig = Field(default_factory=RoutingConfig, description="How requests get to its instances.")
 
     @model_validator(mode="after")
-    def _consistent(self) -> ApplicationConfig:
+    def _check_versions_and_scale(self) -> ApplicationConfig:
         versions = [entry.version for entry in self.versions]
-        twice = next((version for version in versions if versions.count(version) > 1), None)
-        if twice is not None:
-            raise ValueError(f"version {twice} is there twice")
+        duplicate = next((version for version in versions if versions.count(version) > 1), None)
+        if duplicate is not None:
+            raise ValueError(f"version {duplicate} is there twice")
         if self.scale is not None and not self.scale.min <= self.instances <= self.scale.max:
             raise ValueError("instances must lie between scale.min and scale.max")
         return self
 
-    def version(self, version: str) -> VersionConfig:
+    def get_version(self, version: str) -> VersionConfig:
         """Return the configuration of the given version."""
         return next(entry for entry in self.versions if entry.version == version)
 
-    def pages_of(self, version: str) -> dict[str, PageConfig]:
+    def merge_pages(self, version: str) -> dict[str, PageConfig]:
         """Return the application's pages with the given version's additions and overrides applied."""
-        return {**self.pages, **self.version(version).pages}
+        return {**self.pages, **self.get_version(version).pages}
 
     @property
     def writing(self) -> dict[str, None]:
         """The names of the pages that write data in any version of the application."""
-        pages = [page for entry in self.versions for page in self.pages_of(entry.version).items()]
+        pages = [page for entry in self.versions for page in self.merge_pages(entry.version).items()]
         return dict.fromkeys(name for name, page in pages if page.writes)
 
 
@@ -322,7 +322,7 @@ class AceConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="After this much silence another control server is elected, and a router is no longer found, in time "
         "units; default 6s. Source: as for Pangu's masters.",
@@ -334,7 +334,7 @@ class AceConfig(StrictModel):
         description="Routers, spread over zones and racks (count); default 3. Source: two may fail.",
     )
     report: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="How often a router reports load and health to the control server, in time units; default 10s. What "
         "changes in the health of an instance it reports at once. Source: own assumption; the autoscaler of Kubernetes "
@@ -344,14 +344,14 @@ class AceConfig(StrictModel):
 
     @field_validator("applications")
     @classmethod
-    def _names_differ(cls, applications: tuple[ApplicationConfig, ...]) -> tuple[ApplicationConfig, ...]:
+    def _check_unique_names(cls, applications: tuple[ApplicationConfig, ...]) -> tuple[ApplicationConfig, ...]:
         names = [application.name for application in applications]
-        twice = next((name for name in names if names.count(name) > 1), None)
-        if twice is not None:
-            raise ValueError(f"two applications are called {twice}")
+        duplicate = next((name for name in names if names.count(name) > 1), None)
+        if duplicate is not None:
+            raise ValueError(f"two applications are called {duplicate}")
         return applications
 
-    def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
+    def list_initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
         """See :class:`feitian_sim.services.ecs.lint.RunsInstances`."""
         for number, application in enumerate(self.applications):
             if application.flavour in flavours:

@@ -14,7 +14,7 @@ _MAX_STEPS = 6
 
 def describe_decisions(tables: Tables) -> Iterator[Action]:
     """Yield the scaling steps of each application, and each release that was rolled back."""
-    for application in dict.fromkeys(tables.column("ace.scaled", "application").tolist()):
+    for application in dict.fromkeys(tables.read_column("ace.scaled", "application").tolist()):
         yield from _describe_scaling(tables, application)
     for release in iterate_facts(tables, "ace.release_ended", outcome="rolled-back"):
         text = f"rolls back version {release.version} of {release.application}: {release.reason}"

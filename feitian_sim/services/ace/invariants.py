@@ -323,7 +323,7 @@ class PagesAreServedAgain(AnsweredAgain):
         # The attempts of each writing request.
         self._writes: dict[str, list[facts.RequestSent]] = {}
 
-    def subscriptions(self) -> Mapping[str, Handler]:
+    def build_subscriptions(self) -> Mapping[str, Handler]:
         """Subscribe to the browsers' request facts instead of a client operation history."""
         return {
             "ace.page_requested": self._on_request,
@@ -372,7 +372,7 @@ class ApplicationsConverge(TransitionsEnd):
     claim = "with a healthy core, an application gets its desired healthy instances, and all others are deleted"
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of ACE."""
     safety: list[Invariant] = [
         WritingPagesRunOnce(),

@@ -173,6 +173,6 @@ class DrainRouter:
     returns_to_service: bool = False
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ACE; none for any other answer."""
     return (str(answer.status),) if isinstance(answer, Answer | Page) and answer.status != OK else ()

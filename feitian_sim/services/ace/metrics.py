@@ -10,14 +10,24 @@ import numpy as np
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.kernel.measures.incident import Period
-from feitian_sim.kernel.measures.intervals import lengths, longest_pause
-from feitian_sim.kernel.measures.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.intervals import measure_lengths, measure_longest_pause
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Durations,
+    Floats,
+    Measured,
+    Metric,
+    Tables,
+    compute_ratio,
+    count,
+    select_rows,
+)
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.limitations import BUSY, Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.ports import CONTROL
 from feitian_sim.services.ace.stalls import find_stalls
@@ -31,21 +41,21 @@ _STARTED, _ENDED = "ace.release_started", "ace.release_ended"
 
 
 def _measure_throughput(tables: Tables) -> Measured:
-    found = tables.settled(_PAGE, error="")
-    return per_active_s(tables, _PAGE, len(found["time_s"])) if found else None
+    found = tables.select_after_warmup(_PAGE, error="")
+    return compute_per_active_s(tables, _PAGE, len(found["time_s"])) if found else None
 
 
-def _in_flight_s(tables: Tables, **values: object) -> Floats:
+def _list_in_flight_starts_s(tables: Tables, **values: object) -> Floats:
     """Start times of the requests that were in flight at the end of the run."""
-    return rows(tables.columns("run.unfinished"), ends_as=_PAGE, **values).get("start_s", np.zeros(0))
+    return select_rows(tables.columns("run.unfinished"), ends_as=_PAGE, **values).get("start_s", np.zeros(0))
 
 
 def _count_outcomes(tables: Tables) -> tuple[int, int, int]:
     """Count the served, failed and overdue requests after the warm-up (overdue: outlasting every served page)."""
-    served = tables.settled(_PAGE, error="")
+    served = tables.select_after_warmup(_PAGE, error="")
     took_s = served["time_s"] - served["start_s"] if served else np.zeros(0)
-    overdue = np.count_nonzero(tables.duration_s - _in_flight_s(tables) > np.max(took_s, initial=_OVERDUE_S))
-    return len(took_s), len(tables.settled(_PAGE).get("time_s", ())) - len(took_s), int(overdue)
+    overdue = np.count_nonzero(tables.duration_s - _list_in_flight_starts_s(tables) > np.max(took_s, initial=_OVERDUE_S))
+    return len(took_s), len(tables.select_after_warmup(_PAGE).get("time_s", ())) - len(took_s), int(overdue)
 
 
 def _count_errors(tables: Tables) -> Measured:
@@ -55,29 +65,29 @@ def _count_errors(tables: Tables) -> Measured:
     return float(failed) if tables.count(_PAGE) else None
 
 
-def _errors_ratio(tables: Tables) -> Measured:
+def _measure_errors_ratio(tables: Tables) -> Measured:
     served, failed, overdue = _count_outcomes(tables)
     if tables.count("workloads.dropped"):
-        loads = tuple(dict.fromkeys(tables.column(_PAGE, "load")))
-        failed += len(tables.settled("workloads.dropped", load=loads)["load"])
+        loads = tuple(dict.fromkeys(tables.read_column(_PAGE, "load")))
+        failed += len(tables.select_after_warmup("workloads.dropped", load=loads)["load"])
     requests = served + failed + overdue
-    return AtLeast(failed / requests, (failed + overdue) / requests) if overdue else ratio(failed, requests)
+    return AtLeast(failed / requests, (failed + overdue) / requests) if overdue else compute_ratio(failed, requests)
 
 
-def _longest_pause(tables: Tables) -> Measured:
+def _measure_longest_pause(tables: Tables) -> Measured:
     pauses = []
-    for name in dict.fromkeys(tables.column(_PAGE, "application").tolist()):
-        pages = rows(tables.columns(_PAGE), application=name)
-        open_s, has_failed = _in_flight_s(tables, load=tuple(np.unique(pages["load"]))), pages["error"] != ""
+    for name in dict.fromkeys(tables.read_column(_PAGE, "application").tolist()):
+        pages = select_rows(tables.columns(_PAGE), application=name)
+        open_s, has_failed = _list_in_flight_starts_s(tables, load=tuple(np.unique(pages["load"]))), pages["error"] != ""
         start_s = np.concatenate([pages["start_s"], open_s])
         end_s = np.concatenate([pages["time_s"], np.full(len(open_s), math.inf)])
         served_s = pages["time_s"][~has_failed]
-        pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
+        pauses.append(measure_longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
 
 
 def _count_retries(tables: Tables) -> Measured:
-    found = tables.settled(_PAGE)
+    found = tables.select_after_warmup(_PAGE)
     return float(np.sum(np.maximum(found["tries"] - 1, 0))) if found else None
 
 
@@ -85,7 +95,7 @@ def _find_first_times_s(tables: Tables, *kinds: str) -> dict[tuple[str, str], fl
     """The time of the first fact of these kinds about each instance, by application and instance."""
     found: dict[tuple[str, str], float] = {}
     for kind in kinds:
-        columns = (tables.column(kind, name).tolist() for name in ("application", "instance", "time_s"))
+        columns = (tables.read_column(kind, name).tolist() for name in ("application", "instance", "time_s"))
         for application, instance, time_s in zip(*columns, strict=True):
             found[application, instance] = min(time_s, found.get((application, instance), math.inf))
     return found
@@ -112,8 +122,10 @@ def _measure_start_times(tables: Tables) -> Measured:
         for instance, time_s in _find_first_times_s(tables, _REQUESTED).items()
         if instance not in ended_s
     ]
-    found += zip(tables.column(_SERVING, "start_s").tolist(), tables.column(_SERVING, "time_s").tolist(), strict=True)
-    return lengths(found, tables) if found else None
+    found += zip(
+        tables.read_column(_SERVING, "start_s").tolist(), tables.read_column(_SERVING, "time_s").tolist(), strict=True
+    )
+    return measure_lengths(found, tables) if found else None
 
 
 def _measure_release_times(tables: Tables) -> Measured:
@@ -121,7 +133,7 @@ def _measure_release_times(tables: Tables) -> Measured:
     started, ended = tables.columns(_STARTED), tables.columns(_ENDED)
     if not started:
         return None
-    finished = rows(ended, outcome=("done", "rolled-back")) if ended else {}
+    finished = select_rows(ended, outcome=("done", "rolled-back")) if ended else {}
     took = finished["time_s"] - finished["start_s"] if finished else np.zeros(0)
     known = list(zip(ended["application"].tolist(), ended["start_s"].tolist(), strict=True)) if ended else []
     starts = zip(started["application"].tolist(), started["time_s"].tolist(), strict=True)
@@ -137,7 +149,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the requests after the warm-up that had an error (ace.page) or were dropped on arrival. A lower bound "
         "if requests were overdue at the end (ace.requests_failed_count).",
-        _errors_ratio,
+        _measure_errors_ratio,
         label="page error rate",
         category="share",
         better="lower",
@@ -161,7 +173,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Longest time after the warm-up in which users requested pages of an application and none was served (ace.page). "
         "If none had been served since, it is a lower bound.",
-        _longest_pause,
+        _measure_longest_pause,
         label="longest time without a success in ACE",
         category="duration",
         better="lower",
@@ -239,24 +251,26 @@ METRICS: tuple[Metric, ...] = (
         category="duration",
         better="lower",
     ),
-    *overload_metrics("ace", "ACE", _PAGE),
+    *create_overload_metrics("ace", "ACE", _PAGE),
     LEADERSHIP.create_metric(),
 )
 
 
 def _has_scaled_out(run: MeasuredRun) -> bool:
-    applications = run.config(AceConfig).applications
+    applications = run.get_config(AceConfig).applications
     scales = any(application.scale is not None and application.scale.cpu is not None for application in applications)
-    return scales and run.value("ace.instances_count.max") > sum(application.instances for application in applications)
+    return scales and run.get_value("ace.instances_count.max") > sum(
+        application.instances for application in applications
+    )
 
 
 def _could_fail_health_checks(run: MeasuredRun) -> bool:
     """Whether some page took longer than a health check may, and the load rather than a fault can be the cause."""
     timeout_ns = min(
-        (application.routing.health.timeout for application in run.config(AceConfig).applications), default=0
+        (application.routing.health.timeout for application in run.get_config(AceConfig).applications), default=0
     )
-    is_slow = run.value("ace.page_latency_s.max") > timeout_ns / SECOND
-    return is_slow and (run.utilization("application", "ace_vcpu") > BUSY or not run.scenario.faults)
+    is_slow = run.get_value("ace.page_latency_s.max") > timeout_ns / SECOND
+    return is_slow and (run.get_utilization("application", "ace_vcpu") > BUSY or not run.scenario.faults)
 
 
 LIMITATIONS = (

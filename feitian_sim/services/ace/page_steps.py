@@ -43,19 +43,19 @@ _INSTANCES = 1 << 12
 class Backends(Protocol):
     """Creates clients of the backend services that pages use, for the process that owns a given endpoint."""
 
-    def tables(self, endpoint: Endpoint) -> TableClient:
+    def create_table_client(self, endpoint: Endpoint) -> TableClient:
         """A client of OTS."""
         ...
 
-    def objects(self, endpoint: Endpoint, name: str) -> ObjectClient:
+    def create_object_client(self, endpoint: Endpoint, name: str) -> ObjectClient:
         """A client of OSS."""
         ...
 
-    def database(self, endpoint: Endpoint, database: str, name: str) -> DatabaseClient:
+    def create_database_client(self, endpoint: Endpoint, database: str, name: str) -> DatabaseClient:
         """A client of a database of RDS."""
         ...
 
-    def records_in(self, table: str) -> int:
+    def count_records(self, table: str) -> int:
         """Initial number of records in a table of OTS or a database of RDS."""
         ...
 
@@ -120,33 +120,35 @@ class PageSteps:
             elif type(step) is WriteRowStep:
                 self._written += 1
                 cell = Blob(f"{self._name}.{self._written}".encode(), _CELL_BYTES)
-                yield from self._table_client(until_ns).update(
-                    step.table, (self._row_of(step.table, step.of, visit),), {"field0": cell}
+                yield from self._ensure_table_client(until_ns).update(
+                    step.table, (self._choose_record_name(step.table, step.of, visit),), {"field0": cell}
                 )
             elif type(step) is GetObjectStep:
                 if self._objects is None:
-                    self._objects = self._backends.objects(self._endpoint, self._name)
-                yield from self._objects.get(step.bucket, object_name(visit.item % step.objects), until_ns=until_ns)
+                    self._objects = self._backends.create_object_client(self._endpoint, self._name)
+                yield from self._objects.get(
+                    step.bucket, format_object_name(visit.item % step.objects), until_ns=until_ns
+                )
             elif type(step) is TransactionStep:
                 yield from self._run_transaction(step, visit, until_ns)
         self._handler.record_page(visit, self._sim.now - started_ns)
 
     # OTS
 
-    def _table_client(self, until_ns: int) -> TableClient:
+    def _ensure_table_client(self, until_ns: int) -> TableClient:
         if self._tables is None:
-            self._tables = self._backends.tables(self._endpoint)
-        return self._tables.until(until_ns)
+            self._tables = self._backends.create_table_client(self._endpoint)
+        return self._tables.limit_to_deadline(until_ns)
 
-    def _row_of(self, table: str, of: Subject, visit: Visit) -> str:
+    def _choose_record_name(self, table: str, of: Subject, visit: Visit) -> str:
         number = visit.item if of == "item" else visit.user
-        return record_name(number % (self._backends.records_in(table) or number + 1))
+        return record_name(number % (self._backends.count_records(table) or number + 1))
 
     def _read_row(self, step: ReadRowStep, visit: Visit, until_ns: int) -> Steps:
-        row = step.table, self._row_of(step.table, step.of, visit)
+        row = step.table, self._choose_record_name(step.table, step.of, visit)
         if step.keep and row in self._rows:
             return
-        yield from self._table_client(until_ns).get(step.table, (row[1],))
+        yield from self._ensure_table_client(until_ns).get(step.table, (row[1],))
         if step.keep:
             self._rows[row] = None
             if len(self._rows) > _KEPT_ROWS:
@@ -158,18 +160,20 @@ class PageSteps:
         client = self._databases.get(step.database)
         if client is None:
             name = f"{self._name}.{step.database}"
-            client = self._databases[step.database] = self._backends.database(self._endpoint, step.database, name)
+            client = self._databases[step.database] = self._backends.create_database_client(
+                self._endpoint, step.database, name
+            )
         statements = [self._build_statement(kind, step.database, visit) for kind in step.statements]
 
-        def steps(transaction: OpenTransaction) -> Steps:
+        def run_statements(transaction: OpenTransaction) -> Steps:
             for statement in statements:
                 yield from transaction.do(statement)
 
-        yield from client.transaction(steps, visit.page, until_ns)
+        yield from client.transaction(run_statements, visit.page, until_ns)
 
     def _build_statement(self, kind: Statement, database: str, visit: Visit) -> SqlStatement:
         """Build the SQL statement of the given kind for the record of the requested item."""
-        count = self._backends.records_in(database)
+        count = self._backends.count_records(database)
         number = 1 + visit.item % count
         match kind:
             case "select":
@@ -186,6 +190,6 @@ class PageSteps:
                 return Insert(RECORDS, (self._last_record,), {"value": 0})
 
 
-def object_name(number: int) -> str:
+def format_object_name(number: int) -> str:
     """Return the name of the OSS object with this number, which pages fetch."""
     return f"object-{number}"

@@ -10,7 +10,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import DurationDistribution, Size, StrictModel, written
+from feitian_sim.kernel import DurationDistribution, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 
 Subject = Literal["item", "user"]
@@ -63,7 +63,7 @@ class GetObjectStep(StrictModel):
         default=100, ge=1, description="Objects in it, which the items share (count); default 100. Source: chosen."
     )
     size: Size = Field(
-        default=written("20kB"),
+        default=mark_as_text("20kB"),
         gt=0,
         description="Size of each, in size units; default 20kB. Source: median of an image on the web, HTTP Archive.",
     )
@@ -91,7 +91,7 @@ class PageConfig(StrictModel):
 
     steps: tuple[Step, ...] = Field(description="What it does, one step after the other: [{kind: compute, time: 5ms}].")
     size: Size = Field(
-        default=written("30kB"),
+        default=mark_as_text("30kB"),
         gt=0,
         description="Size of the answer, in size units; default 30kB. Source: median of a page's HTML, HTTP Archive.",
     )

@@ -13,11 +13,11 @@ from feitian_sim.kuafu import Need
 CELL = "ace://cell/"
 
 
-def _application(message: Any) -> str:
+def _format_application_resource(message: Any) -> str:
     return f"{CELL}{message.application}"
 
 
-VISIT = Need("read", _application)
-RELEASE = Need("write", _application)
+VISIT = Need("read", _format_application_resource)
+RELEASE = Need("write", _format_application_resource)
 ENGINE = Need("write", f"{CELL}.engine")
 OPERATE = Need("admin", f"{CELL}.routers")

@@ -15,6 +15,6 @@ PROGRAM = "ace.application"
 ROUTERS, CONTROL = "ace", "ace.control"
 
 
-def pool_of(application: str) -> str:
+def format_pool_service(application: str) -> str:
     """Return the Nuwa service name under which an application's routable instance addresses are listed."""
     return f"ace.pool.{application}"

@@ -63,7 +63,7 @@ class ApplicationProgram:
         application, version, name = instance.settings
         config = self._applications[application]
         draws = instance.sim.stream("ace.start", name, f"boot {instance.boot}")
-        instance.owner.call_later(config.version(version).start.sample(draws), self._open, instance)
+        instance.owner.call_later(config.get_version(version).start.sample(draws), self._open, instance)
 
     def _open(self, instance: RunningInstance) -> None:
         application, version, name = instance.settings
@@ -92,9 +92,9 @@ class ApplicationServer:
         self._owner = instance.owner
         self._config = config
         self._name = name
-        self._version = config.version(version)
-        self._pages = config.pages_of(version)
-        self._endpoint = endpoint = instance.endpoint(PAGE_PORT)
+        self._version = config.get_version(version)
+        self._pages = config.merge_pages(version)
+        self._endpoint = endpoint = instance.open_endpoint(PAGE_PORT)
         self._steps = PageSteps(instance, endpoint, name, self._version.slowdown, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
         self._threads = open_meter(self._sim, "application", f"{name}#{instance.boot}", config.threads, self._owner)

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import ComponentKind, LoadKind, Number, Subsystem, one_per_rack
-from feitian_sim.runtime.summary import SummaryRow, if_positive, time_without_success
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_time_without_success
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 
@@ -73,16 +73,16 @@ ACE = Subsystem(
     invalid_requests="feitian_sim.services.ace.loads.invalid_requests:AceTenant",
     drainable=(ROUTER_ROLE,),
     error_codes="feitian_sim.services.ace.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.ace.messages:error_codes_in",
+    error_codes_in="feitian_sim.services.ace.messages:list_error_codes",
     health=lambda cell: cell.inspect_health(),
     decisions="feitian_sim.services.ace.decisions:describe_decisions",
     title="ACE (web hosting)",
     summary=(
         SummaryRow("ace.leaderless_s.max", "Longest time without a leader"),
         SummaryRow("ace.instances_count.max", "Peak instances"),
-        time_without_success("ace.longest_pause_s"),
-        if_positive("ace.rolled_back_count", "Releases rolled back"),
+        show_time_without_success("ace.longest_pause_s"),
+        show_if_positive("ace.rolled_back_count", "Releases rolled back"),
     ),
     build="feitian_sim.services.ace.wiring:build",
-    invariants="feitian_sim.services.ace.invariants:invariants",
+    invariants="feitian_sim.services.ace.invariants:create_invariants",
 )

@@ -10,7 +10,7 @@ from typing import Any
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, ScenarioError, noop
 from feitian_sim.kuafu import Endpoint, ServiceCaller
-from feitian_sim.nuwa.discovery import directory_of
+from feitian_sim.nuwa.discovery import format_service_directory
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.command_facts import CommandIssued
@@ -28,7 +28,15 @@ from feitian_sim.services.ace.config import AceConfig, ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Instances
 from feitian_sim.services.ace.control.server import RECORDS, ControlContext, ControlServer
 from feitian_sim.services.ace.page_steps import Backends
-from feitian_sim.services.ace.ports import CONTROL, CONTROL_ROLE, PROGRAM, ROUTER_PORT, ROUTER_ROLE, ROUTERS, pool_of
+from feitian_sim.services.ace.ports import (
+    CONTROL,
+    CONTROL_ROLE,
+    PROGRAM,
+    ROUTER_PORT,
+    ROUTER_ROLE,
+    ROUTERS,
+    format_pool_service,
+)
 from feitian_sim.services.ace.program import ApplicationProgram
 from feitian_sim.services.ace.router.server import Router
 from feitian_sim.services.common.startup import await_health
@@ -70,9 +78,9 @@ class AceCell:
         self._election = context.election(CONTROL, "/ace/control/", config.session, starts_ready=False)
         nuwa.make(RECORDS)
         for application in config.applications:
-            nuwa.make(directory_of(pool_of(application.name)))
+            nuwa.make(format_service_directory(format_pool_service(application.name)))
         #: What runs in the instances of all applications.
-        self.program = ApplicationProgram(self._applications, dependencies.backends, self._election.directory_on)
+        self.program = ApplicationProgram(self._applications, dependencies.backends, self._election.create_directory)
         parts = ControlContext(
             kuafu=context.kuafu,
             identities=context.identities,
@@ -115,9 +123,9 @@ class AceCell:
             cores=cores,
             report_ns=self.config.report,
             resolver=self._nuwa.agent(machine).resolver,
-            control=self._election.directory_on,
+            control=self._election.create_directory,
             names=self._names,
-            serves=self._serves,
+            serves=self._on_instance_healthy,
         )
         self._names.add(router.process)
         return router
@@ -165,10 +173,10 @@ class AceCell:
     def _schedule_releases(self) -> None:
         """Schedule the developer's request for each release."""
         machine = self._context.datacenter.setup_machine
-        owner, credential = self._sim.owner("ace.developer"), self._context.identities.user(_USER)
+        owner, credential = self._sim.owner("ace.developer"), self._context.identities.issue_for_user(_USER)
         if any(application.releases for application in self.config.applications):
-            endpoint = self._context.kuafu.endpoint(owner, machine, _DEVELOPER_PORT, credential)
-            finder = LeaderFinder(endpoint, self._election.directory_on(machine))
+            endpoint = self._context.kuafu.open_endpoint(owner, machine, _DEVELOPER_PORT, credential)
+            finder = LeaderFinder(endpoint, self._election.create_directory(machine))
             for application in self.config.applications:
                 queue = CommandQueue(owner, SECOND)
                 for order in application.releases:
@@ -181,7 +189,7 @@ class AceCell:
 
     # Interface for other packages
 
-    def _serves(self, application: str) -> None:
+    def _on_instance_healthy(self, application: str) -> None:
         """A router has found a healthy instance of an application: wait for the others."""
         if application not in self._serving and application not in self._starting:
             self._starting[application] = None
@@ -212,12 +220,12 @@ class AceCell:
                 for then in self._waiting.pop(application):
                     then()
 
-    def when_ready(self, application: str, then: Callable[[], object]) -> None:
+    def call_when_ready(self, application: str, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as an application serves with all its instances, and its backends are ready."""
         self._waiting.setdefault(application, []).append(then)
         self._notify_ready()
 
-    def application(self, name: str) -> ApplicationConfig:
+    def get_application(self, name: str) -> ApplicationConfig:
         """An application by its name. Raises ScenarioError if there is none."""
         if name not in self._applications:
             raise ScenarioError(
@@ -225,11 +233,11 @@ class AceCell:
             )
         return self._applications[name]
 
-    def browser(self, endpoint: Endpoint, application: str, timeout_ns: int, *, name: str, load: str) -> Browser:
+    def create_browser(self, endpoint: Endpoint, application: str, timeout_ns: int, *, name: str, load: str) -> Browser:
         """Create a browser in the process that owns ``endpoint``."""
         stream = self._sim.stream("ace.browser", name, "retry")
-        caller = ServiceCaller(endpoint, self._names.resolver(endpoint.machine), stream)
-        writing = self.application(application).writing
+        caller = ServiceCaller(endpoint, self._names.prepare_resolver(endpoint.machine), stream)
+        writing = self.get_application(application).writing
         return Browser(self._sim, caller, application, writing, timeout_ns, name=name, load=load)
 
 
@@ -237,7 +245,7 @@ def build(context: CellContext, config: AceConfig) -> AceCell:
     """Build ACE on top of ECS, and schedule the upload of the OSS objects that pages fetch."""
     ecs = context.cell(EcsCell)
     dependencies = AceDependencies(
-        ecs=lambda process: ecs.client_of(process.endpoint, _USER, name=f"ace@{process.machine.name}"),
+        ecs=lambda process: ecs.create_client_for(process.endpoint, _USER, name=f"ace@{process.machine.name}"),
         when_ready=ecs.when_ready,
         image=next(iter(ecs.config.images)),
         cores={name: flavour.cores for name, flavour in ecs.config.flavours.items()},

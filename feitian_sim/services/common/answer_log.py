@@ -36,15 +36,15 @@ class RecordedAnswers:
         self._service = service
         self._rejection = rejection
         self._kinds = (rejection, *kinds)
-        self._stored = log.all(StoredAnswer)
+        self._stored = log.get_all(StoredAnswer)
 
     def read(self) -> Iterable[tuple[str, object]]:
         """Return the stored answers with their keys, the oldest first."""
         return [(key, self._unpack(stored.content)) for key, stored in self._stored.items()]
 
     def batch(self) -> AbstractContextManager[None]:
-        """See :meth:`RecordLog.batch`."""
-        return self._log.batch()
+        """See :meth:`RecordLog.batch_writes`."""
+        return self._log.batch_writes()
 
     def write(self, key: str, answer: object) -> None:
         """Store the answer to a request, and remove the oldest one if there are too many."""
@@ -53,9 +53,9 @@ class RecordedAnswers:
             self._log.write(((StoredAnswer, next(iter(self._stored))),))
         if answer is not None and self._sim.facts.wants(RequestDecided):
             decided = RequestDecided(self._service, key, is_rejected=isinstance(answer, self._rejection))
-            self.when_durable(partial(self._sim.emit, decided))
+            self.call_when_durable(partial(self._sim.emit, decided))
 
-    def when_durable(self, then: Callable[[], object]) -> None:
+    def call_when_durable(self, then: Callable[[], object]) -> None:
         """Call ``then()`` when all writes so far are durable."""
         self._log.write((), then)
 

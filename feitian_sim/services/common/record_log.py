@@ -91,7 +91,7 @@ class RecordLog:
         self._on_durable(self._list_records())
         self._since_checkpoint = len(values)
 
-    def all(self, kind: type[R]) -> dict[str, R]:
+    def get_all(self, kind: type[R]) -> dict[str, R]:
         """Return all records of class ``kind``, keyed by id."""
         return self._tables[kind]
 
@@ -109,7 +109,7 @@ class RecordLog:
             self._batch.append((changes, then))
 
     @contextmanager
-    def batch(self) -> Iterator[None]:
+    def batch_writes(self) -> Iterator[None]:
         """Append all writes inside this context as one entry, so that a successor finds all of them or none."""
         assert self._batch is None, "batches are not nested"
         self._batch = []

@@ -8,26 +8,26 @@ from typing import Annotated, Any, NamedTuple
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, Stream, written
+from feitian_sim.kernel import Duration, Stream, mark_as_text
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
-from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE, ClientPolicyConfig, Jitter, client_key
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE, ClientPolicyConfig, Jitter, create_client_field
 from feitian_sim.runtime.command_facts import RequestDecided
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry_contract import get_request_key
-from feitian_sim.runtime.service_error import ServiceError, denial_code
+from feitian_sim.runtime.service_error import ServiceError, choose_denial_code
 
 
 class RequestPolicyConfig(ClientPolicyConfig):
     """A client policy for operations of any length, such as a query. Attempts count for each of their requests."""
 
-    deadline: Duration | None = client_key(
+    deadline: Duration | None = create_client_field(
         "deadline", None, "the SDKs, which limit only single requests", note="See request_deadline."
     )
     request_deadline: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("60s"),
+        default=mark_as_text("60s"),
         gt=0,
         description="Without a deadline: longest time for each request of an operation, with all its attempts, in time "
         "units; default 60s. Source: the read timeout of the Python SDK of OSS; above a failover of masters. "
@@ -46,9 +46,9 @@ class RequestPolicyConfig(ClientPolicyConfig):
 class MasterClientConfig(RequestPolicyConfig):
     """The client policy of a service that has one elected master."""
 
-    backoff: Duration = client_key("backoff", "250ms", "own assumption: short beside a failover")
-    backoff_multiplier: float = client_key("backoff_multiplier", 1, "own assumption: a new master is found soon")
-    jitter: Jitter = client_key("jitter", "none", "own assumption: a master has few clients")
+    backoff: Duration = create_client_field("backoff", "250ms", "own assumption: short beside a failover")
+    backoff_multiplier: float = create_client_field("backoff_multiplier", 1, "own assumption: a new master is found soon")
+    jitter: Jitter = create_client_field("jitter", "none", "own assumption: a master has few clients")
 
 
 class MasterErrors(NamedTuple):
@@ -80,7 +80,7 @@ class MasterCaller:
         self._finder = LeaderFinder(endpoint, directory)
         self._config = config
         self._policy = config.build(stream)
-        self._counters = endpoint.counters(service)
+        self._counters = endpoint.get_counters(service)
         self._service = service
         self._errors = errors
 
@@ -130,7 +130,7 @@ class MasterCaller:
             if isinstance(answer, CallError):
                 may_have_run |= answer.may_have_run
                 if answer.kind == "denied" and not may_have_run:
-                    raise self._reject(message, denial_code(answer, errors.denied), answer.text)
+                    raise self._reject(message, choose_denial_code(answer, errors.denied), answer.text)
                 if answer.kind in ("denied", "uncertain"):
                     raise errors.error(errors.timeout, f"the outcome is unknown: {answer}")
             elif getattr(answer, "code", "") == errors.overloaded:

@@ -32,7 +32,7 @@ class Latch:
         self.is_open = False
         self._waiting: list[Callable[[], object]] = []
 
-    def when_open(self, then: Callable[[], object]) -> None:
+    def call_when_open(self, then: Callable[[], object]) -> None:
         """Call ``then`` when the latch opens, or now if it is open."""
         if self.is_open:
             then()

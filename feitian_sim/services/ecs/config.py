@@ -10,7 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import format_size
@@ -43,17 +43,17 @@ class ImageConfig(StrictModel):
     """Disk image from which VMs boot."""
 
     size: Size = Field(
-        default=written("256MiB"),
+        default=mark_as_text("256MiB"),
         gt=0,
         description="Size of its content, in size units; default 256MiB. Source: a minimal cloud image of Ubuntu 22.04.",
     )
     boot_read: Annotated[Size, Times(0.25, 0.5), Acts.COST] = Field(
-        default=written("128MiB"),
+        default=mark_as_text("128MiB"),
         description="Bytes that an instance reads of it to boot, in size units; default 128MiB. Source: own assumption, "
         "half of the image.",
     )
     boot_cpu: Annotated[Duration, Times(0.25, 2), Acts.COST, Recovery.WAITS] = Field(
-        default=written("4s"),
+        default=mark_as_text("4s"),
         description="CPU time until the program of an instance runs, in time units; default 4s. Source: own "
         "assumption: kernel and first services of a small Linux.",
     )
@@ -80,39 +80,41 @@ class HostsConfig(StrictModel):
         "twice. Source: the service's flavours with cores of their own; 4 and more for burstable ones.",
     )
     heartbeat: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
-        default=written("3s"), gt=0, description="Heartbeat interval of hosts, in time units; default 3s. Source: Fuxi's."
+        default=mark_as_text("3s"),
+        gt=0,
+        description="Heartbeat interval of hosts, in time units; default 3s. Source: Fuxi's.",
     )
     timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("18s"),
+        default=mark_as_text("18s"),
         gt=0,
         description="Time without a heartbeat after which a host counts as dead and its instances start elsewhere, in "
         "time units; default 18s. Source: own assumption, three intervals above lease.",
     )
     lease: Annotated[Duration, Recovery.WAITS] = Field(
-        default=written("12s"),
+        default=mark_as_text("12s"),
         gt=0,
         description="Time without an answer after which a host accepts no commands and abandons its copies of disks, "
         "while its instances keep running; in time units; default 12s. Source: above a failover of the masters.",
     )
 
     evacuation_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("10m"),
+        default=mark_as_text("10m"),
         gt=0,
         description="Time in which the instances of a host must have moved away before its process is stopped; what is "
         "left then boots again elsewhere; in time units; default 10m. Source: own assumption.",
     )
 
-    def resources_in(self, cluster: ClusterConfig) -> ResourceConfig:
+    def resolve_resources(self, cluster: ClusterConfig) -> ResourceConfig:
         """Return each host's resources: as configured, or else three quarters of the smallest machine."""
         if self.resources is not None:
             return self.resources
         kinds = [kind.machine for kind in cluster.kinds]
         cores = max(1, int(_SHARE * min([kind.cores for kind in kinds])))
         memory_bytes = int(_SHARE * min([kind.memory for kind in kinds]))
-        return ResourceConfig(cpu=cores, memory=written(format_size(max(1, memory_bytes))))
+        return ResourceConfig(cpu=cores, memory=mark_as_text(format_size(max(1, memory_bytes))))
 
     @model_validator(mode="after")
-    def _lease_ends_before_it_is_dead(self) -> HostsConfig:
+    def _check_timeout_outlasts_lease(self) -> HostsConfig:
         if self.timeout < self.lease + 2 * self.heartbeat:
             raise ValueError(
                 "timeout must be at least lease and two heartbeats: a host that counts as dead could still obey commands"
@@ -124,33 +126,33 @@ class AutoConvergeConfig(StrictModel):
     """Throttling of an instance that writes its memory too fast for a live migration to end, as in QEMU."""
 
     threshold: Ratio = Field(
-        default=written("50%"),
+        default=mark_as_text("50%"),
         gt=0,
         lt=1,
         description="Memory written, as a share of that sent, above which a period of at least 1s counts; every second "
         "such period raises the throttle; default 50%. Source: throttle-trigger-threshold of QEMU.",
     )
     initial: Ratio = Field(
-        default=written("20%"),
+        default=mark_as_text("20%"),
         gt=0,
         lt=1,
         description="First share of time taken from the vCPUs; default 20%. Source: cpu-throttle-initial of QEMU.",
     )
     increment: Ratio = Field(
-        default=written("10%"),
+        default=mark_as_text("10%"),
         ge=0.01,
         lt=1,
         description="Share of time that each further step takes; default 10%. Source: cpu-throttle-increment of QEMU.",
     )
     max: Ratio = Field(
-        default=written("99%"),
+        default=mark_as_text("99%"),
         gt=0,
         lt=1,
         description="Largest share of time taken from the vCPUs; default 99%. Source: max-cpu-throttle of QEMU.",
     )
 
     @model_validator(mode="after")
-    def _starts_below_max(self) -> AutoConvergeConfig:
+    def _check_initial_within_max(self) -> AutoConvergeConfig:
         if self.initial > self.max:
             raise ValueError("initial must not be above max")
         return self
@@ -160,7 +162,7 @@ class MigrationConfig(StrictModel):
     """Live migration by pre-copy."""
 
     downtime: Annotated[Duration, Times(0.1, 4)] = Field(
-        default=written("300ms"),
+        default=mark_as_text("300ms"),
         gt=0,
         description="Maximum time for the last copy: as soon as the rest is expected to take less, the instance is "
         "stopped for it; in time units; default 300ms. Source: downtime-limit of QEMU.",
@@ -209,7 +211,7 @@ class EcsConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "
         "Source: as for Pangu's masters.",
@@ -229,7 +231,7 @@ class EcsConfig(StrictModel):
         "Source: own assumption: full hosts leave whole ones free for large instances.",
     )
     system_disk: Size = Field(
-        default=written("20GiB"),
+        default=mark_as_text("20GiB"),
         gt=0,
         description="Size of the disk from which an instance boots, in size units; default 20GiB. Source: the minimum of "
         "the real service.",
@@ -248,6 +250,6 @@ class EcsConfig(StrictModel):
         "Expired ones are always dropped. Rejected requests get Throttling. Default: none, all start on arrival.",
     )
 
-    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+    def get_worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
-        return ("hosts", "resources"), self.hosts.resources_in(cluster).amounts()
+        return ("hosts", "resources"), self.hosts.resolve_resources(cluster).compute_amounts()

@@ -37,13 +37,13 @@ class Incarnation:
         """Use ``duration_ns`` of one vCPU, or more while the process is slowed, then call ``then(*args)``."""
         self.vm.compute(round(duration_ns * self.process.slow_factor), self.owner.run, then, *args)
 
-    def endpoint(self, port: int) -> Endpoint:
+    def open_endpoint(self, port: int) -> Endpoint:
         """Open a port, which closes when the process dies."""
-        return self.vm.endpoint(port, self.owner)
+        return self.vm.open_endpoint(port, self.owner)
 
-    def nuwa(self, name: str, timeout_ns: int) -> NuwaClient:
+    def create_nuwa_client(self, name: str, timeout_ns: int) -> NuwaClient:
         """Create a client of Nuwa that pauses and dies with the process."""
-        return self.vm.nuwa(name, timeout_ns, self.owner)
+        return self.vm.create_nuwa_client(name, timeout_ns, self.owner)
 
     def notify_sync(self, point: SyncPoint) -> None:
         """Let faults act just before or after a flush of a disk."""
@@ -75,7 +75,7 @@ class GuestProcess(Daemon):
         self.incarnation += 1
         self.since_ns = self.vm.sim.now
         self._is_killed = False
-        self._owner = self.vm.owner.part(f"{self.vm.owner.name}.{self.incarnation}")
+        self._owner = self.vm.owner.create_part(f"{self.vm.owner.name}.{self.incarnation}")
         self._owner.on_death(self._handle_exit)
         if self.runaway_cores:
             self._run_away()
@@ -135,7 +135,9 @@ class GuestProcess(Daemon):
             self._out_of_memory.cancel()
         if self._leak_bytes_per_s:
             free_bytes = max(0, self.vm.memory_bytes - BASE_BYTES - self.holds())
-            self._out_of_memory = self.owner.timer(free_bytes * SECOND // self._leak_bytes_per_s, self._kill_for_memory)
+            self._out_of_memory = self.owner.start_timer(
+                free_bytes * SECOND // self._leak_bytes_per_s, self._kill_for_memory
+            )
 
     def _kill_for_memory(self) -> None:
         self.vm.sim.emit(OutOfMemory(self.machine.name, self.role, self.vm.memory_bytes))

@@ -11,7 +11,7 @@ from itertools import cycle
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Steps, Stream
-from feitian_sim.pangu.facts.trace import values_of
+from feitian_sim.pangu.facts.trace import format_block_values
 from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs.host.guest import Guest
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
@@ -103,12 +103,12 @@ class _DiskUser:
     def _read(self, first: int, count: int) -> Steps:
         disk, started_ns = self._disk, self._sim.now
         values = yield from disk.read(first * disk.block_bytes, count * disk.block_bytes)
-        self._sim.trace(facts.DiskRead, self._name, disk.path, started_ns, first, values_of(values))
+        self._sim.trace(facts.DiskRead, self._name, disk.path, started_ns, first, format_block_values(values))
 
     def _write(self, place: int) -> Steps:
         disk = self._disk
         self._writes += 1
         value = f"{self._name}.{self._writes}".encode()
-        self._sim.trace(facts.DiskSent, self._name, disk.path, self._writes, place, values_of([value]))
+        self._sim.trace(facts.DiskSent, self._name, disk.path, self._writes, place, format_block_values([value]))
         yield from disk.write(place * disk.block_bytes, disk.block_bytes, [value])
         self._sim.trace(facts.DiskWritten, self._name, disk.path, self._writes)

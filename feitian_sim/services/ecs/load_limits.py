@@ -57,7 +57,7 @@ def _measure_host_size_rejections(run: MeasuredRun, *, resource: Literal["cores"
     rejected_share = _measure_rejected_share(NO_STOCK, run)
     if not rejected_share or ecs.hosts.resources is not None:
         return 0.0
-    host = ecs.hosts.resources_in(run.scenario.cluster)
+    host = ecs.hosts.resolve_resources(run.scenario.cluster)
     host_bytes_per_core = host.memory / (host.cpu * ecs.hosts.oversubscription)
     # A flavour counts as requested if any request had its number of cores.
     requested_core_counts = set(run.tables.columns(InstanceRequested.kind)["cores"].tolist())

@@ -8,18 +8,18 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
+from feitian_sim.hardware.metrics import JOULES_PER_KWH, measure_energy_kwh
 from feitian_sim.kernel.measures.columns import select
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
-from feitian_sim.kernel.measures.intervals import Interval, lengths, merge_intervals
-from feitian_sim.kernel.measures.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.measures.intervals import Interval, measure_lengths, merge_intervals
+from feitian_sim.kernel.measures.metric import Floats, Measured, Metric, Tables, compute_ratio, count, lasted, total
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.runtime.health import diagnose_loss
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 
 _REQUESTED, _SAMPLED, _MIGRATED = "ecs.instance_requested", "ecs.sampled", "ecs.migrated"
@@ -32,21 +32,23 @@ _REACHABILITY = "ecs.host_reachability"
 
 def _integrate(tables: Tables, column: str) -> float:
     """Return the time integral of a column of ecs.sampled after the warm-up, treating it as a step function."""
-    edges_s = np.append(tables.column(_SAMPLED, "time_s"), tables.duration_s)
-    return float(np.sum(tables.column(_SAMPLED, column) * np.diff(np.maximum(edges_s, tables.warmup_s))))
+    edges_s = np.append(tables.read_column(_SAMPLED, "time_s"), tables.duration_s)
+    return float(np.sum(tables.read_column(_SAMPLED, column) * np.diff(np.maximum(edges_s, tables.warmup_s))))
 
 
 def _share(part: str, whole: str) -> Callable[[Tables], Measured]:
-    return lambda tables: ratio(_integrate(tables, part), _integrate(tables, whole))
+    return lambda tables: compute_ratio(_integrate(tables, part), _integrate(tables, whole))
 
 
 def _measure_stolen_ratio(tables: Tables) -> Measured:
-    return ratio(tables.growth("ecs.cpu_time", "stolen_s") or 0.0, tables.growth("ecs.cpu_time", "wanted_s") or 0.0)
+    return compute_ratio(
+        tables.measure_growth("ecs.cpu_time", "stolen_s") or 0.0, tables.measure_growth("ecs.cpu_time", "wanted_s") or 0.0
+    )
 
 
-def _core_watts(tables: Tables) -> Measured:
-    kwh = energy_kwh(tables)
-    return None if kwh is None else ratio(kwh * JOULES_PER_KWH, _integrate(tables, "sold_cores"))
+def _measure_core_watts(tables: Tables) -> Measured:
+    kwh = measure_energy_kwh(tables)
+    return None if kwh is None else compute_ratio(kwh * JOULES_PER_KWH, _integrate(tables, "sold_cores"))
 
 
 # Instances
@@ -59,27 +61,29 @@ def _read_facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
         yield dict(zip(columns, values, strict=True))
 
 
-def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
+def collect_unreachable_intervals(tables: Tables) -> dict[str, list[Interval]]:
     """Return, per host, the intervals in which it was running but paused, without a proxy, or cut off."""
-    found: dict[str, list[Interval]] = {}
+    intervals_by_host: dict[str, list[Interval]] = {}
     for change in _read_facts(tables, _REACHABILITY):
-        intervals = found.setdefault(change["host"], [])
+        intervals = intervals_by_host.setdefault(change["host"], [])
         if change["is_unreachable"]:
             intervals.append((change["time_s"], math.inf))
         else:
             intervals[-1] = intervals[-1][0], change["time_s"]
-    return found
+    return intervals_by_host
 
 
-def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str, list[Interval]]) -> list[Interval]:
+def _compute_instance_outages(
+    history: list[tuple[str, dict[str, Any]]], unreachable: dict[str, list[Interval]]
+) -> list[Interval]:
     """Return one VM's outage intervals, computed from its facts in chronological order."""
-    found: list[Interval] = []
+    intervals: list[Interval] = []
     boot, host, since_s, is_down = 0, "", 0.0, False
 
     def advance(until_s: float) -> None:
         for start_s, end_s in [(since_s, until_s)] if is_down else unreachable.get(host, ()):
             if start_s < until_s and end_s > since_s:
-                found.append((max(start_s, since_s), min(end_s, until_s)))
+                intervals.append((max(start_s, since_s), min(end_s, until_s)))
 
     for kind, event in history:
         # A host that was paused reports on a boot that has long been replaced, stopped or deleted.
@@ -87,23 +91,23 @@ def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str
             continue
         advance(event["time_s"])
         if kind == _DELETED:
-            return merge_intervals(found)
+            return merge_intervals(intervals)
         if kind == _STOPPED:
             boot = event["boot"] + 1
         since_s, is_down = event["time_s"], kind == _DOWN and event["reason"] != "stopped"
         host = event.get("host", "") if kind == _RUNNING else event["target"] if kind == _MIGRATED else ""
         boot = event.get("boot", boot) if kind == _RUNNING else boot
     advance(math.inf)
-    return merge_intervals(found)
+    return merge_intervals(intervals)
 
 
-def outages(tables: Tables) -> tuple[Floats, Floats]:
+def compute_outages(tables: Tables) -> tuple[Floats, Floats]:
     """Return the start and end times of all instance outages, ordered by start.
 
     An outage is a period in which an instance that its user has not stopped is down, or is on an unreachable host. An
     outage that did not end has an end time of infinity.
     """
-    unreachable = unreachable_hosts(tables)
+    unreachable = collect_unreachable_intervals(tables)
     histories: dict[str, list[tuple[str, dict[str, Any]]]] = {}
     if unreachable or tables.count(_DOWN):
         events = [
@@ -113,24 +117,26 @@ def outages(tables: Tables) -> tuple[Floats, Floats]:
         ]
         for kind, event in sorted(events, key=lambda pair: pair[1]["time_s"]):
             histories.setdefault(event["instance"], []).append((kind, event))
-    found = sorted(outage for history in histories.values() for outage in _outages_of(history, unreachable))
-    return np.array([start_s for start_s, _ in found]), np.array([end_s for _, end_s in found])
+    intervals = sorted(
+        outage for history in histories.values() for outage in _compute_instance_outages(history, unreachable)
+    )
+    return np.array([start_s for start_s, _ in intervals]), np.array([end_s for _, end_s in intervals])
 
 
-def _disk_stalls(tables: Tables) -> Measured:
+def _measure_disk_stalls(tables: Tables) -> Measured:
     waits: dict[str, list[Interval]] = {}
     for stall in _read_facts(tables, "ecs.disk_stalled"):
         end_s = stall["time_s"] if stall["has_ended"] else math.inf
         waits.setdefault(stall["instance"], []).append((stall["start_s"], end_s))
     return (
-        lengths([stall for intervals in waits.values() for stall in merge_intervals(intervals)], tables)
+        measure_lengths([stall for intervals in waits.values() for stall in merge_intervals(intervals)], tables)
         if waits
         else None
     )
 
 
 def _count_timeouts(tables: Tables) -> Measured:
-    failed = (tables.settled("ecs.operation", error=code).get("load", ()) for code in (TIMEOUT, THROTTLING))
+    failed = (tables.select_after_warmup("ecs.operation", error=code).get("load", ()) for code in (TIMEOUT, THROTTLING))
     return float(sum(1 for loads in failed for load in loads if load))
 
 
@@ -140,23 +146,23 @@ def is_failure(code: str) -> bool:
 
 
 def _measure_start_times(tables: Tables) -> Measured:
-    found = tables.settled("ecs.operation")
+    found = tables.select_after_warmup("ecs.operation")
     of_loads = select(found, found["load"] != "") if found else {}
     return request_latencies(tables, "ecs.operation", "run", ended=of_loads, is_failure=is_failure, op="run")
 
 
 def _measure_outages(tables: Tables) -> Measured:
-    start_s, end_s = outages(tables)
-    return lengths(zip(start_s.tolist(), end_s.tolist(), strict=True), tables) if len(start_s) else None
+    start_s, end_s = compute_outages(tables)
+    return measure_lengths(zip(start_s.tolist(), end_s.tolist(), strict=True), tables) if len(start_s) else None
 
 
 def _measure_rejected_cores(tables: Tables) -> Measured:
-    rejected = tables.settled_total(_REQUESTED, "cores", error=NO_STOCK)
-    return ratio(rejected, rejected + tables.settled_total(_REQUESTED, "cores", error=""))
+    rejected = tables.sum_after_warmup(_REQUESTED, "cores", error=NO_STOCK)
+    return compute_ratio(rejected, rejected + tables.sum_after_warmup(_REQUESTED, "cores", error=""))
 
 
 def _measure_migration_downtime(tables: Tables) -> Measured:
-    downtime_s = tables.column(_MIGRATED, "downtime_s")
+    downtime_s = tables.read_column(_MIGRATED, "downtime_s")
     return downtime_s[downtime_s > 0] if np.any(downtime_s > 0) else None
 
 
@@ -182,7 +188,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.outages_count",
         "",
         "The outages that ecs.outage_s measures, including those that had not ended when the run did.",
-        lambda tables: float(len(outages(tables)[0])),
+        lambda tables: float(len(compute_outages(tables)[0])),
         label="VM outages",
         category="failure",
         better="lower",
@@ -193,7 +199,7 @@ METRICS: tuple[Metric, ...] = (
         "How long a running instance waited for its disks without interruption, in operations that took at least 1 s "
         "(ecs.disk_stalled). If the instance ends meanwhile, the rest is in ecs.outage_s. A stall that had not ended "
         "counts until the end of the run, as a lower bound. Instances of databases and web applications count too.",
-        _disk_stalls,
+        _measure_disk_stalls,
         statistics=True,
         label="VM disk stall",
         category="failure",
@@ -293,7 +299,7 @@ METRICS: tuple[Metric, ...] = (
         "W",
         "Mean power of all machines, disks and switches for each vCPU that is sold, after the warm-up "
         "(hardware.energy, ecs.sampled: sold_cores).",
-        _core_watts,
+        _measure_core_watts,
         label="power per allocated vCPU",
         category="level",
         better="lower",
@@ -392,19 +398,19 @@ METRICS: tuple[Metric, ...] = (
         category="duration",
         better="lower",
     ),
-    *overload_metrics("ecs", "ECS", "ecs.operation"),
+    *create_overload_metrics("ecs", "ECS", "ecs.operation"),
     LEADERSHIP.create_metric(),
 )
 
 
 def list_periods(tables: Tables) -> list[Period]:
     """Return the periods without a master, and those in which some instance had an outage."""
-    down = join_periods("ecs", "VM down", Effect.OUTAGE, zip(*outages(tables), strict=True))
+    down = join_periods("ecs", "VM down", Effect.OUTAGE, zip(*compute_outages(tables), strict=True))
     return [*LEADERSHIP.list_periods(tables), *down]
 
 
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield lost writes, and the instances that end the run in an outage; a check requires them to run by EC6."""
     yield from diagnose_loss(run, "ecs.flushed_lost_count", "ECS", "flushed block")
-    if count := int(np.isinf(outages(run.tables)[1]).sum()):
+    if count := int(np.isinf(compute_outages(run.tables)[1]).sum()):
         yield create_degraded("instances-down", f"the run ended with {pluralize(count, 'ECS instance')} down")

@@ -83,7 +83,7 @@ class ActiveMaster(ActiveLeader[Term]):
         if self.term is None or not sim.facts.wants(HostStatus):
             return
         controller = self.term.controller
-        for host, placed in controller.registry.places().items():
+        for host, placed in controller.registry.group_instances_by_host().items():
             needed = [name for name in placed if controller.needs_place(name, host)]
             sim.emit(HostStatus(host, " ".join(placed), " ".join(needed)))
 
@@ -101,7 +101,7 @@ class ActiveMaster(ActiveLeader[Term]):
         # An overcommitted host has nothing to strand.
         unused = np.maximum(free, 0)
         stranded = np.zeros(len(free), dtype=np.int64)
-        usual = table.expected.most_frequent()
+        usual = table.expected.select_most_frequent()
         for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
             stranded += count * unused[:, ~table.can_fit(need)[there]].sum(axis=1)
         stranded //= usual.requests

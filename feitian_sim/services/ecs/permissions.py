@@ -16,7 +16,7 @@ from feitian_sim.services.ecs import messages as m
 CELL = "ecs://cell/"
 
 
-def _of_user(message: Any) -> str:
+def _format_user_resource(message: Any) -> str:
     return f"{CELL}users/{message.user}/"
 
 
@@ -24,18 +24,18 @@ BE_HOST = Need("call", f"{CELL}hosts")
 OPERATE = Need("admin", f"{CELL}hosts")
 
 NEEDS: dict[type, Need] = {
-    m.RunInstance: Need("create", _of_user),
-    m.ChangeInstance: Need("write", _of_user),
-    m.ResizeInstance: Need("write", _of_user),
-    m.MigrateInstance: Need("write", _of_user),
-    m.CreateDisk: Need("create", _of_user),
-    m.ChangeDisk: Need("write", _of_user),
-    m.CreateSnapshot: Need("create", _of_user),
-    m.DeleteSnapshot: Need("delete", _of_user),
-    m.Describe: Need("read", _of_user),
+    m.RunInstance: Need("create", _format_user_resource),
+    m.ChangeInstance: Need("write", _format_user_resource),
+    m.ResizeInstance: Need("write", _format_user_resource),
+    m.MigrateInstance: Need("write", _format_user_resource),
+    m.CreateDisk: Need("create", _format_user_resource),
+    m.ChangeDisk: Need("write", _format_user_resource),
+    m.CreateSnapshot: Need("create", _format_user_resource),
+    m.DeleteSnapshot: Need("delete", _format_user_resource),
+    m.Describe: Need("read", _format_user_resource),
 }
 
 
-def port_in(security_group: str, port: int) -> Need:
+def build_port_permission(security_group: str, port: int) -> Need:
     """The permission to call a port of the instances in a security group."""
     return Need("read", f"{CELL}groups/{security_group}/{port}")

@@ -16,6 +16,6 @@ HOST_ROLE = "ecs.host"
 
 
 @cache
-def host_at(machine: str) -> str:
+def format_host_address(machine: str) -> str:
     """Return the address of the ECS host agent on a machine."""
     return f"tcp://{machine}:{HOST_PORT}"

@@ -107,7 +107,7 @@ class RunningInstance(Protocol):
         """Set a steady background load on its vCPUs."""
         ...
 
-    def disk(self, device: str) -> BlockDevice:
+    def get_disk(self, device: str) -> BlockDevice:
         """An attached disk by its device name; ``vda`` is the one from which the instance boots."""
         ...
 
@@ -127,15 +127,15 @@ class RunningInstance(Protocol):
         """Mark ``size_bytes`` of its memory as dirty: a live migration must send these pages again."""
         ...
 
-    def endpoint(self, port: int, owner: Owner | None = None) -> Endpoint:
+    def open_endpoint(self, port: int, owner: Owner | None = None) -> Endpoint:
         """Open a port of the host's machine for the instance; closed when the instance ends or leaves the host.
 
         It is reached only with a permission of the instance's security group. ``owner``: the guest process that
         has it; by default the whole instance."""
         ...
 
-    def nuwa(self, name: str, timeout_ns: int, owner: Owner | None = None) -> NuwaClient:
-        """A client of Nuwa, whose session is not open yet. ``owner``: as for :meth:`endpoint`."""
+    def create_nuwa_client(self, name: str, timeout_ns: int, owner: Owner | None = None) -> NuwaClient:
+        """A client of Nuwa, whose session is not open yet. ``owner``: as for :meth:`open_endpoint`."""
         ...
 
 

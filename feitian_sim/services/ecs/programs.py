@@ -63,7 +63,7 @@ class LoadProgram(IdleProgram):
             self._follow(instance, demand, number + 1, start_ns)
 
     def _write(self, instance: Guest, per_s: float) -> Steps:
-        disk, sim = instance.disk("vda"), instance.sim
+        disk, sim = instance.get_disk("vda"), instance.sim
         blocks, number = disk.size_bytes // disk.block_bytes, 0
         places = sim.stream("ecs.load", f"{instance.id}#{instance.boot}", "blocks")
         flushed = self._flushed.setdefault(instance.id, {})
@@ -84,7 +84,7 @@ class LoadProgram(IdleProgram):
             return
 
     def _compare(self, instance: Guest, flushed: Mapping[int, bytes]) -> Steps:
-        disk, lost = instance.disk("vda"), 0
+        disk, lost = instance.get_disk("vda"), 0
         for place, value in flushed.items():
             (found,) = yield from disk.read(place * disk.block_bytes, disk.block_bytes)
             lost += found != value

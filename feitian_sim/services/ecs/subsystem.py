@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
-from feitian_sim.runtime.summary import SummaryRow, if_positive
+from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
 ECS = Subsystem(
@@ -51,7 +51,7 @@ ECS = Subsystem(
             "feitian_sim.services.ecs.loads.packing:InstancePacking",
             kind="instance-packing",
             metrics="feitian_sim.services.ecs.loads.packing_metrics:PACKING_METRICS",
-            classes="feitian_sim.services.ecs.loads.custom_classes:of_packing",
+            classes="feitian_sim.services.ecs.loads.custom_classes:list_packing_classes",
         ),
         LoadKind(
             "feitian_sim.services.ecs.loads.config:InstancesLoad",
@@ -69,15 +69,15 @@ ECS = Subsystem(
     invalid_requests="feitian_sim.services.ecs.loads.invalid_requests:EcsTenant",
     drainable=(HOST_ROLE,),
     error_codes="feitian_sim.services.ecs.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.ecs.messages:error_codes_in",
+    error_codes_in="feitian_sim.services.ecs.messages:list_error_codes",
     decisions="feitian_sim.services.ecs.decisions:describe_decisions",
     periods="feitian_sim.services.ecs.metrics:list_periods",
     title="ECS (virtual machines)",
     summary=(
         SummaryRow("ecs.leaderless_s.max", "Longest time without a master"),
-        if_positive("ecs.outages_count", "VM outages"),
+        show_if_positive("ecs.outages_count", "VM outages"),
         SummaryRow("ecs.outage_s.max", "Longest VM outage"),
-        if_positive("ecs.rejected_count", "VMs rejected"),
+        show_if_positive("ecs.rejected_count", "VMs rejected"),
         SummaryRow("ecs.migration_downtime_s.max", "Longest migration downtime"),
         SummaryRow("ecs.packing_rejected_count", "VMs rejected in packing"),
         SummaryRow("ecs.packing_used_hosts_count", "Peak hosts used in packing"),
@@ -85,5 +85,5 @@ ECS = Subsystem(
         SummaryRow("ecs.packing_gpu_ratio", "GPUs allocated in packing"),
     ),
     build="feitian_sim.services.ecs.wiring:EcsCell",
-    invariants="feitian_sim.services.ecs.invariants:invariants",
+    invariants="feitian_sim.services.ecs.invariants:create_invariants",
 )

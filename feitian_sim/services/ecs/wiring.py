@@ -33,8 +33,8 @@ from feitian_sim.services.ecs.master.host_pins import PINS_PATH
 from feitian_sim.services.ecs.master.server import ELECTION, SERVICE, EcsMaster, MasterContext
 from feitian_sim.services.ecs.messages import VacateHost
 from feitian_sim.services.ecs.observer import ActiveMaster, HostObserver
-from feitian_sim.services.ecs.paths import image_path
-from feitian_sim.services.ecs.placement import policy_from
+from feitian_sim.services.ecs.paths import format_image_path
+from feitian_sim.services.ecs.placement import resolve_policy
 from feitian_sim.services.ecs.ports import FIRST_CLIENT_PORT, HOST_ROLE, MASTER_ROLE
 from feitian_sim.services.ecs.program import InstanceProgram
 from feitian_sim.services.ecs.programs import IdleProgram, LoadProgram
@@ -74,9 +74,9 @@ class EcsCell:
             identities=context.identities,
             election=self._election,
             config=config,
-            policy=context.policy("ecs.placement", lambda: policy_from(config.placement)),
+            policy=context.policy("ecs.placement", lambda: resolve_policy(config.placement)),
             machines={machine.name: machine for machine in datacenter.machines},
-            host_resources=self._resources.amounts(),
+            host_resources=self._resources.compute_amounts(),
             programs=self,
             disk_zones=tuple(self._pangu.homes),
             pangu=lambda process, name: self._pangu.client_of(process.owner, process.machine, name),
@@ -96,7 +96,7 @@ class EcsCell:
             identities=context.identities,
             config=config,
             leader=self.active_master,
-            directory=self._election.directory_on,
+            directory=self._election.create_directory,
             network=network,
             program=self.programs.__getitem__,
             pangu=lambda owner, machine, name: self._pangu.client_of(owner, machine, name),
@@ -120,7 +120,7 @@ class EcsCell:
         context.at_inspection.append(lambda: self.active_master.emit_unfinished(sim, self.hosts.values()))
         self._ready = Latch()
         #: Calls its callback as soon as instances can be created.
-        self.when_ready = self._ready.when_open
+        self.when_ready = self._ready.call_when_open
         self._has_images = False
         self._workers_started = 0
         self._fuxi.services.programs[HOST_ROLE] = self
@@ -134,7 +134,7 @@ class EcsCell:
         """See :class:`~.master.controller.Programs`."""
         return self.programs[program].is_live
 
-    def names(self) -> Iterator[str]:
+    def list_names(self) -> Iterator[str]:
         """See :class:`~.master.controller.Programs`."""
         return iter(self.programs)
 
@@ -153,7 +153,7 @@ class EcsCell:
     @cached_property
     def _resources(self) -> ResourceConfig:
         """Resources of a host."""
-        return self.config.hosts.resources_in(self._context.datacenter.config)
+        return self.config.hosts.resolve_resources(self._context.datacenter.config)
 
     def _on_submitted(self, answer: object) -> None:
         if not isinstance(answer, Submitted):
@@ -164,7 +164,7 @@ class EcsCell:
 
         See :class:`~feitian_sim.fuxi.service.program.WorkerProgram`.
         """
-        amounts = self._resources.amounts()
+        amounts = self._resources.compute_amounts()
         host = self._opened[context.machine.name] = self.hosts[context.machine.name]
         host.open(context.owner, amounts["cpu"], amounts["memory"])
         self._workers_started += 1
@@ -173,7 +173,7 @@ class EcsCell:
     def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
         pangu = self._pangu.client(machine, "ecs.images")
         for name, image in self.config.images.items():
-            yield from write_initial_file(self._sim, pangu, image_path(name), image.size)
+            yield from write_initial_file(self._sim, pangu, format_image_path(name), image.size)
         self._has_images = True
         self._check_if_ready()
         self._sim.call_later(_GATHER_NS, self._check_if_ready, 1)
@@ -184,7 +184,7 @@ class EcsCell:
         if self._ready.is_open or not self._has_images or self._workers_started < needed:
             return
         # After a failure Fuxi may put two workers on one machine.
-        if sum([host.held[0] for host in self._opened.values()]) < needed * self._resources.amounts()["cpu"]:
+        if sum([host.held[0] for host in self._opened.values()]) < needed * self._resources.compute_amounts()["cpu"]:
             return
         # The hosts that have just come up must register first.
         self._ready.open(partial(self._sim.call_later, SECOND))
@@ -195,7 +195,7 @@ class EcsCell:
         """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
         finder = self._finders.get(operator)
         if finder is None:
-            finder = self._finders[operator] = LeaderFinder(operator, self._election.directory_on(operator.machine))
+            finder = self._finders[operator] = LeaderFinder(operator, self._election.create_directory(operator.machine))
         finder.call(VacateHost(machine, returns_to_service), 2 * self.config.hosts.evacuation_timeout, on_reply, on_error)
 
     # Interface for other packages
@@ -206,15 +206,15 @@ class EcsCell:
         """A client process on a machine, which acts for a user. ``credential``: by default that of the user."""
         self._clients += 1
         name = name or f"{user}-{self._clients}"
-        endpoint = self._context.kuafu.endpoint(
+        endpoint = self._context.kuafu.open_endpoint(
             self._sim.owner(f"ecs.client.{name}"),
             machine,
             FIRST_CLIENT_PORT + self._clients,
-            credential or self._context.identities.user(user),
+            credential or self._context.identities.issue_for_user(user),
         )
-        return self.client_of(endpoint, user, name=name, load=load)
+        return self.create_client_for(endpoint, user, name=name, load=load)
 
-    def client_of(self, endpoint: Endpoint, user: str, *, name: str, load: str = "") -> InstanceClient:
+    def create_client_for(self, endpoint: Endpoint, user: str, *, name: str, load: str = "") -> InstanceClient:
         """Create a client that acts for ``user`` in the process that owns ``endpoint``."""
-        directory = self._election.directory_on(endpoint.machine)
+        directory = self._election.create_directory(endpoint.machine)
         return InstanceClient(self._sim, endpoint, directory, self.config, user=user, name=name, load=load)

@@ -20,39 +20,39 @@ class ProjectCatalogue:
         self._names = names
         self.used: dict[str, StoredTable] = {}
 
-    def _table(self, name: str) -> StoredTable | None:
-        found = self._find(name.lower())
-        if found is not None:
-            self.used[name.lower()] = found
-        return found
+    def _use_table(self, name: str) -> StoredTable | None:
+        stored = self._find(name.lower())
+        if stored is not None:
+            self.used[name.lower()] = stored
+        return stored
 
-    def schema(self, name: str) -> TableSchema | None:
+    def find_schema(self, name: str) -> TableSchema | None:
         """The schema of a table."""
-        found = self._table(name)
-        if found is None:
+        stored = self._use_table(name)
+        if stored is None:
             return None
         columns, keys = (
-            tuple(Column(*pair) for pair in several) for several in (found.table.columns, found.table.partitioned_by)
+            tuple(Column(*pair) for pair in several) for several in (stored.table.columns, stored.table.partitioned_by)
         )
-        return TableSchema(found.table.name, columns, keys, found.table.lifecycle_days or None)
+        return TableSchema(stored.table.name, columns, keys, stored.table.lifecycle_days or None)
 
-    def names(self) -> tuple[str, ...]:
+    def list_names(self) -> tuple[str, ...]:
         """Return the names of all tables in the project."""
         return self._names()
 
-    def statistics(self, name: str) -> TableStatistics | None:
+    def find_statistics(self, name: str) -> TableStatistics | None:
         """Statistics of a table."""
-        found = self._table(name)
-        if found is None:
+        stored = self._use_table(name)
+        if stored is None:
             return None
-        partition_rows = tuple(sum(rows for _, _, rows in partition.files) for partition in found.partitions)
-        columns = {summary[0]: ColumnStatistics(*summary[1:]) for summary in found.table.figures}
+        partition_rows = tuple(sum(rows for _, _, rows in partition.files) for partition in stored.partitions)
+        columns = {summary[0]: ColumnStatistics(*summary[1:]) for summary in stored.table.figures}
         return TableStatistics(sum(partition_rows), columns, partition_rows)
 
-    def partitions(self, name: str) -> tuple[PartitionSpec, ...]:
+    def list_partitions(self, name: str) -> tuple[PartitionSpec, ...]:
         """The partitions of a table, in order."""
-        found = self._table(name)
-        if found is None or not found.table.partitioned_by:
+        stored = self._use_table(name)
+        if stored is None or not stored.table.partitioned_by:
             return ()
-        names = [column for column, _ in found.table.partitioned_by]
-        return tuple(tuple(zip(names, partition.values, strict=True)) for partition in found.partitions)
+        names = [column for column, _ in stored.table.partitioned_by]
+        return tuple(tuple(zip(names, partition.values, strict=True)) for partition in stored.partitions)

@@ -23,7 +23,7 @@ from feitian_sim.services.odps.errors import FAILED, FORBIDDEN, TIMEOUT, UNAVAIL
 from feitian_sim.services.odps.facts import RowsRead, StatementEnded, StatementSent, StatementStarted
 from feitian_sim.services.odps.records import Partition, Query, Table
 from feitian_sim.services.odps.rows import as_csv
-from feitian_sim.services.odps.sql.types import arrow_type
+from feitian_sim.services.odps.sql.types import parse_arrow_type
 
 _ERRORS = MasterErrors(OdpsError, FORBIDDEN, TIMEOUT, UNAVAILABLE)
 #: Timeout of one long poll for the end of a query.
@@ -113,7 +113,7 @@ class OdpsClient:
         if not query.files:
             return None
         pangu = self._pangu()
-        schema = pa.schema([(name, arrow_type(kind)) for name, kind in query.columns])
+        schema = pa.schema([(name, parse_arrow_type(kind)) for name, kind in query.columns])
         parts = []
         for path in query.files:
             try:

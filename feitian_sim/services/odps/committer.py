@@ -20,7 +20,7 @@ from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.services.odps.messages import CommitQuery, Committed, WrittenFile
-from feitian_sim.services.odps.rows import Rows, column_summaries
+from feitian_sim.services.odps.rows import Rows, summarize_columns
 
 #: What is read of a file to know its rows and statistics. Source: the usual size of the footer of a Parquet file.
 _FOOTER_BYTES = 4096
@@ -59,7 +59,7 @@ class QueryCommitter:
             else:
                 break
         tables = [self.contents[file.path].table for file in written if file.path in self.contents]
-        figures = column_summaries(pa.concat_tables(tables)) if tables and self.is_for_table else ()
+        figures = summarize_columns(pa.concat_tables(tables)) if tables and self.is_for_table else ()
         message = CommitQuery(self.project, self.query, tuple(written), figures)
         finder = LeaderFinder(host.endpoint, self.directory(host.machine))
         answered = CallEvent(host.sim)

@@ -61,7 +61,7 @@ class Compiler:
             return known
         catalogue = ProjectCatalogue(
             lambda name: warehouse.find(project, name),
-            lambda: tuple(stored_table.table.name for stored_table in warehouse.tables(project)),
+            lambda: tuple(stored_table.table.name for stored_table in warehouse.list_tables(project)),
         )
         own: MapReduceProgram | None = None
         statement: s.Statement

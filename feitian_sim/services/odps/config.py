@@ -13,7 +13,7 @@ from pydantic import Field, field_validator, model_validator
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
-from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import OneOf, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 from feitian_sim.kernel.settings.types import keep_defaults
@@ -99,7 +99,7 @@ class ColumnStatisticsConfig(StrictModel):
         return 1 - fsum((self.nulls, *self.most_common))
 
     @model_validator(mode="after")
-    def _common_values_leave_others(self) -> ColumnStatisticsConfig:
+    def _check_most_common(self) -> ColumnStatisticsConfig:
         if self.most_common and self.other_share <= 0:
             raise ValueError("most_common and nulls must add up to less than 100%: the other values share the rest")
         if self.distinct is not None and self.distinct <= len(self.most_common):
@@ -107,7 +107,7 @@ class ColumnStatisticsConfig(StrictModel):
         return self
 
     @model_validator(mode="after")
-    def _bounds_form_a_range(self) -> ColumnStatisticsConfig:
+    def _check_bounds(self) -> ColumnStatisticsConfig:
         if (self.low is None) != (self.high is None):
             raise ValueError("low and high have an effect only together: give both, or neither")
         if isinstance(self.low, date) != isinstance(self.high, date):
@@ -154,10 +154,10 @@ class TableConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _rows_or_size(self) -> TableConfig:
+    def _check_table_definition(self) -> TableConfig:
         if (self.file is None) == (self.rows is None):
-            found = "both are given" if self.file is not None else "neither is given"
-            raise ValueError(f"{self.name} needs a file with its rows, or rows, the number of them: {found}")
+            detail = "both are given" if self.file is not None else "neither is given"
+            raise ValueError(f"{self.name} needs a file with its rows, or rows, the number of them: {detail}")
         if self.file is None and self.columns is None:
             raise ValueError(
                 f"{self.name} has no file: its columns are needed, as in 'o_orderkey BIGINT, o_comment STRING'"
@@ -177,7 +177,7 @@ class CostConfig(StrictModel):
     """Cost model for one task instance of a query stage, on one CPU core."""
 
     start: Annotated[Duration, Times(0.25, 2), Acts.COST, Basis.FITTED] = Field(
-        default=written("470ms"),
+        default=mark_as_text("470ms"),
         description="Time for each instance beside its rows, in time units; default 470ms. Source: calibrated on the "
         "work of TPC-H's queries in Spark at 10 GB (Decima, SIGCOMM 2019).",
     )
@@ -231,14 +231,14 @@ class CostConfig(StrictModel):
         "Source: as for expression; a row of 16 bytes took 510 ns to write and read.",
     )
     hash_entry: Size = Field(
-        default=written("48B"),
+        default=mark_as_text("48B"),
         description="Memory for each row of a map join's small side beside its values, in size units; default 48B. "
         "Source: Spark's BytesToBytesMap: slots of 16 bytes, at most half in use, two lengths and a pointer.",
     )
 
 
-def _default_resources() -> ResourceConfig:
-    return ResourceConfig(cpu=1.0, memory=written("2GiB"))
+def _build_default_resources() -> ResourceConfig:
+    return ResourceConfig(cpu=1.0, memory=mark_as_text("2GiB"))
 
 
 class OdpsConfig(StrictModel):
@@ -249,7 +249,7 @@ class OdpsConfig(StrictModel):
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("6s"),
+        default=mark_as_text("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "
         "Source: as for Pangu's masters.",
@@ -259,13 +259,13 @@ class OdpsConfig(StrictModel):
     )
     tables: tuple[TableConfig, ...] = Field(default=(), description="Tables that exist from the start.")
     split: Annotated[Size, Times(0.5, 2, 8)] = Field(
-        default=written("256MiB"),
+        default=mark_as_text("256MiB"),
         gt=0,
         description="Bytes of a table that one instance reads, in size units; default 256MiB. A scan also has an "
         "instance for every 100 files. Source: MaxCompute, odps.stage.mapper.split.size.",
     )
     exchange_split: Annotated[Size, Times(0.5, 4)] = Field(
-        default=written("256MiB"),
+        default=mark_as_text("256MiB"),
         gt=0,
         description="Bytes that one instance should get of earlier stages, in size units, by the estimate; default "
         "256MiB. Source: Hive, hive.exec.reducers.bytes.per.reducer.",
@@ -283,19 +283,19 @@ class OdpsConfig(StrictModel):
         "odps.stage.reducer.num.",
     )
     broadcast_threshold: Size = Field(
-        default=written("10MB"),
+        default=mark_as_text("10MB"),
         description="A side of a join whose estimated size is at most this is broadcast (a map join), in size units; "
         "default 10MB. With 0B, only a MAPJOIN hint or a join without equal keys broadcasts. Source: Hive, "
         "hive.auto.convert.join.noconditionaltask.size.",
     )
-    worker: Annotated[ResourceConfig, keep_defaults(_default_resources)] = Field(
-        default_factory=_default_resources,
+    worker: Annotated[ResourceConfig, keep_defaults(_build_default_resources)] = Field(
+        default_factory=_build_default_resources,
         description="Resources of a worker. A map join that exceeds its memory fails, and a sort spills to disk; "
         "default one core and 2GiB. Source: MaxCompute, odps.stage.mapper.mem and "
         "odps.stage.reducer.cpu, rounded.",
     )
     compile: Annotated[Duration, Times(4, 16), Acts.COST] = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         description="CPU time of the master for compiling a statement, in time units; default 100ms. Source: own "
         "assumption, that of this compiler for a query of TPC-H.",
     )
@@ -311,7 +311,7 @@ class OdpsConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _tables_have_projects(self) -> OdpsConfig:
+    def _check_table_projects(self) -> OdpsConfig:
         seen: dict[tuple[str, str], None] = {}
         for table in self.tables:
             if table.project not in self.projects:
@@ -322,6 +322,6 @@ class OdpsConfig(StrictModel):
             seen[key] = None
         return self
 
-    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+    def get_worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
-        return ("worker",), self.worker.amounts()
+        return ("worker",), self.worker.compute_amounts()

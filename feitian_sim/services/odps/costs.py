@@ -13,7 +13,7 @@ from feitian_sim.services.odps.config import CostConfig, OdpsConfig
 from feitian_sim.services.odps.sql.engine import run_stage_cached
 from feitian_sim.services.odps.sql.errors import SqlError
 from feitian_sim.services.odps.sql.operators import OperatorKind, RowCount
-from feitian_sim.services.odps.sql.skew import instance_shares
+from feitian_sim.services.odps.sql.skew import compute_instance_shares
 from feitian_sim.services.odps.sql.stages import Stage
 
 #: Maximum CPU time of a stage's operators: 18 years. The times of a job must add up within 64 bits.
@@ -26,7 +26,7 @@ def compute_time_ns(costs: CostConfig, scanned_bytes: int, taken_bytes: int) -> 
     return costs.start + int(costs.scan * scanned_bytes + costs.exchange * taken_bytes)
 
 
-def operator_time_ns(costs: CostConfig, stage: Stage, counts: Mapping[RowCount, float]) -> int:
+def compute_operator_time_ns(costs: CostConfig, stage: Stage, counts: Mapping[RowCount, float]) -> int:
     """Return the CPU time of an instance for the operators of its stage, given the rows that they handle there."""
     step_ns: dict[OperatorKind, float] = {
         "expression": costs.expression,
@@ -62,7 +62,7 @@ def estimate_rows(stage: Stage, instance: int) -> dict[RowCount, float]:
     counts = {}
     for operator in stage.operators:
         rows = operator.rows
-        shares = instance_shares(rows.skew, stage.instances)
+        shares = compute_instance_shares(rows.skew, stage.instances)
         share = shares[instance] if shares else 1 / stage.instances
         counts[rows] = rows.estimate if rows.is_replicated else rows.estimate * share
     return counts

@@ -9,7 +9,7 @@ from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.query_job import JobBuilder
-from feitian_sim.services.odps.sql.skew import instance_shares
+from feitian_sim.services.odps.sql.skew import compute_instance_shares
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
 
 _NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seconds each", "seconds max", "joins", "sql")
@@ -25,7 +25,7 @@ def explain_statement(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[st
     if compiled.plan is None:
         return ("statement",), (("it runs on the master alone",),)
     rows = []
-    for stage, cost in builder.costs(compiled.plan, compiled.tables).items():
+    for stage, cost in builder.estimate_costs(compiled.plan, compiled.tables).items():
         rows.append(
             (
                 stage.name,
@@ -50,10 +50,10 @@ def describe_plan(compiled: Compiled) -> str:
     phrases = [decision for stage in stages.values() for decision in _list_decisions(stage)]
     for stage in stages.values():
         phrases += _describe_pruning(stage, compiled)
-        shuffled = [stages[source.stage] for source in stage.inputs_by("shuffle")]
+        shuffled = [stages[source.stage] for source in stage.select_inputs("shuffle")]
         if shuffled and not compiled.has_rows:
             largest = max(shuffled, key=lambda source: source.bytes_estimate)
-            share = max(instance_shares(largest.shuffle_skew, stage.instances), default=0.0)
+            share = max(compute_instance_shares(largest.shuffle_skew, stage.instances), default=0.0)
             if share * stage.instances >= _SKEW_FACTOR:
                 keys = format_list(largest.shuffle_by)
                 phrases.append(f"one instance gets {100 * share:.3g} % of the shuffle by {keys}")

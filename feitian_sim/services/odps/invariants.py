@@ -36,7 +36,7 @@ _UNDECIDED = ("RequestTimeout", "ServiceUnavailable", "ODPS-0130013", "ODPS-0130
 
 
 @cache
-def _engine() -> Any:
+def _open_engine() -> Any:
     return open_sql_connection()
 
 
@@ -50,7 +50,7 @@ def _parse(text: str) -> Any:
 @CachedQueries
 def _run_reference_query(sql: str, tables: Mapping[str, Any]) -> Any:
     """Run a query on whole tables in the reference engine, and return the result."""
-    engine = _engine()
+    engine = _open_engine()
     for name, table in tables.items():
         engine.register(name, table)
     try:
@@ -65,7 +65,7 @@ def _build_table(columns: str, text: str) -> Any:
     """Build an Arrow table from SQL column definitions and rows in CSV format."""
     import pyarrow as pa
 
-    engine = _engine()
+    engine = _open_engine()
     names, *rows = csv.reader(io.StringIO(text))
     texts = pa.table([[row[at] or None for row in rows] for at in range(len(names))], names=names)
     engine.execute(_parse(f"CREATE TABLE reported ({columns})").sql(dialect="duckdb"))
@@ -92,12 +92,12 @@ def _apply_insert(before: Any, rows: Any, insert: Any) -> Any:
         rows = rows.add_column(at, "given", pa.array([value] * rows.num_rows, pa.string()))
     rows = rows.rename_columns(before.column_names).cast(before.schema)
 
-    def partitions(table: Any) -> list[tuple[str, ...]]:
+    def list_partitions(table: Any) -> list[tuple[str, ...]]:
         return [tuple(map(str, row.values()))[first:] for row in table.to_pylist()]
 
     if insert.args.get("overwrite"):
-        replaced = {tuple(given)} if len(given) == len(spec) else set(partitions(rows))
-        before = before.filter(pa.array([found not in replaced for found in partitions(before)], pa.bool_()))
+        replaced = {tuple(given)} if len(given) == len(spec) else set(list_partitions(rows))
+        before = before.filter(pa.array([found not in replaced for found in list_partitions(before)], pa.bool_()))
     return pa.concat_tables([before, rows])
 
 
@@ -302,7 +302,7 @@ class StatementsEnd(Invariant):
         if started_ns < self._healed_ns + self._bound_ns:
             return
         self.evaluated += 1
-        if fact.error and not self._recoverable.rejection_reason():
+        if fact.error and not self._recoverable.explain_rejection():
             self.violate(now_ns, f"{fact.name}, sent in a healthy core, ended with {fact.error}")
 
     def settled(self, now_ns: int) -> bool:
@@ -318,12 +318,12 @@ class StatementsEnd(Invariant):
     def at_end(self, now_ns: int) -> None:
         """Report each statement that has been pending for longer than the time bound."""
         for query in self._find_overdue(now_ns, self._bound_ns):
-            if not self._recoverable.rejection_reason():
+            if not self._recoverable.explain_rejection():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9
                 self.violate(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of ODPS."""
     safety: list[Invariant] = [AnswersAreRight(), OneOutputCounts(), QuotasHold()]
     if context.core is None:

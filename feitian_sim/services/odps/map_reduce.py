@@ -23,7 +23,7 @@ from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.catalogue import ProjectCatalogue
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT
-from feitian_sim.services.odps.costs import compute_time_ns, operator_time_ns
+from feitian_sim.services.odps.costs import compute_operator_time_ns, compute_time_ns
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.catalogue import Column
@@ -58,7 +58,7 @@ class Pairs:
         self.pairs = pairs
         self.size_bytes = sum(_PAIR_BYTES + len(text) + len(repr(value)) for text, _, value in pairs)
 
-    def part(self, _: Pattern, number: int, parts: int) -> Pairs:
+    def select_part(self, _: Pattern, number: int, parts: int) -> Pairs:
         """Return the pairs whose keys hash to partition ``number`` of ``parts``."""
         return Pairs([pair for pair in self.pairs if crc32(pair[0].encode()) % parts == number])
 
@@ -83,7 +83,7 @@ class ProgramStage(DataStage):
             assert self._target is not None, "a program writes to a table"
             pair_count = sum(len(part.pairs) for parts in taken.values() for part in parts)
             counts = {operator.rows: pair_count for operator in self.stage.operators}
-            compute_ns += operator_time_ns(self._costs, self.stage, counts)
+            compute_ns += compute_operator_time_ns(self._costs, self.stage, counts)
             return self._build_output(compute_ns, self._reduce(taken, self._target), self._target)
         except (TypeError, ValueError, pa.ArrowException) as error:
             if any(frame.f_code.co_name in (_MAP, _REDUCE) for frame, _ in walk_tb(error.__traceback__)):
@@ -124,13 +124,13 @@ def plan_of(
         raise OdpsError(errors.SEMANTICS, f"{reference} is not among the files that the scenario names") from None
     tables = []
     for name in (source, target):
-        table = catalogue.schema(name)
+        table = catalogue.find_schema(name)
         if table is None:
-            raise OdpsError(errors.NO_TABLE, f"there is no table {name}{suggest_name(name, catalogue.names())}")
+            raise OdpsError(errors.NO_TABLE, f"there is no table {name}{suggest_name(name, catalogue.list_names())}")
         tables.append(table)
     if tables[1].partitioned_by:
         raise OdpsError(errors.SEMANTICS, f"{target} is partitioned: a program writes to a table without partitions")
-    statistics = catalogue.statistics(source)
+    statistics = catalogue.find_statistics(source)
     size_bytes = float(catalogue.used[source].size_bytes)
     columns = tuple(column.name for column in tables[0].all_columns)
     pairs = (Column("key", "STRING"), Column("value", "STRING"))

@@ -107,7 +107,7 @@ class UploadTable:
         return 256 + 96 * sum(len(partition.files) for partition in self.partitions)
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ODPS; none for any other answer."""
     if isinstance(answer, StatementStatus) and answer.query is not None and answer.query.code:
         return (answer.query.code,)

@@ -8,10 +8,10 @@ import numpy as np
 
 from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Measured, Metric, Tables
-from feitian_sim.kernel.measures.request_latency import per_active_s
+from feitian_sim.kernel.measures.request_latency import compute_per_active_s
 from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.load_requests import LoadRequests, measure_requests
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE
 
 _STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_started", "odps.projects"
@@ -24,7 +24,7 @@ def is_failure(code: str) -> bool:
 
 def load_requests(tables: Tables) -> LoadRequests | None:
     """The statements of loads, without those that only create a table."""
-    columns = (tables.column("odps.setup_statement", name).tolist() for name in ("load", "name"))
+    columns = (tables.read_column("odps.setup_statement", name).tolist() for name in ("load", "name"))
     setup = dict.fromkeys(zip(*columns, strict=True))
     statements = LoadRequests.of(
         tables,
@@ -40,12 +40,12 @@ def load_requests(tables: Tables) -> LoadRequests | None:
 _measured = partial(measure_requests, load_requests)
 
 
-def _latency(statements: LoadRequests) -> Durations | None:
-    return statements.latency(statements.mask_successes() | ~statements.answered)
+def _measure_latency(statements: LoadRequests) -> Durations | None:
+    return statements.measure_latency(statements.mask_successes() | ~statements.answered)
 
 
 def _count_failures(tables: Tables) -> Measured:
-    found, statements = tables.settled(_STATEMENT), load_requests(tables)
+    found, statements = tables.select_after_warmup(_STATEMENT), load_requests(tables)
     if not found and statements is None:
         return None
     dropped = 0 if statements is None else np.count_nonzero(statements.op == "")
@@ -53,11 +53,11 @@ def _count_failures(tables: Tables) -> Measured:
 
 
 def _measure_waits(tables: Tables) -> Measured:
-    return tables.durations(tables.settled(_STARTED).get("waited_s"), _STARTED)
+    return tables.collect_durations(tables.select_after_warmup(_STARTED).get("waited_s"), _STARTED)
 
 
 def _read(tables: Tables) -> Measured:
-    found = tables.settled(_STARTED)
+    found = tables.select_after_warmup(_STARTED)
     if not found:
         return None
     read_bytes = float(found["input_bytes"].sum())
@@ -82,7 +82,7 @@ METRICS: tuple[Metric, ...] = (
         "platform's fault, was not dropped, and did not hang until the end of the run: for over 30 s and ten times its "
         "median time, or for 5 minutes if it never ended before (odps.statement). "
         "A slow success counts as available, however long it took. Source: as oss.available_ratio.",
-        _measured(LoadRequests.availability),
+        _measured(LoadRequests.measure_availability),
         label="ODPS availability, ignoring slow successes",
         category="share",
         better="higher",
@@ -96,7 +96,7 @@ METRICS: tuple[Metric, ...] = (
         "until "
         "the end of the run. One that failed by the platform's fault or was dropped counts as open, and as at least as "
         "slow as the slowest that succeeded.",
-        _measured(_latency),
+        _measured(_measure_latency),
         label="ODPS query time",
         category="duration",
         better="lower",
@@ -112,7 +112,9 @@ METRICS: tuple[Metric, ...] = (
         _measured(
             lambda statements: (
                 3600
-                * per_active_s(statements.tables, _STATEMENT, float(np.sum(statements.mask_successes())), load_requests)
+                * compute_per_active_s(
+                    statements.tables, _STATEMENT, float(np.sum(statements.mask_successes())), load_requests
+                )
             )
         ),
         label="ODPS statement rate",
@@ -125,7 +127,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Longest time after the warm-up from sending a statement until the next answer to any statement of its load "
         "(odps.statement).",
-        _measured(LoadRequests.longest_pause_s),
+        _measured(LoadRequests.measure_longest_pause_s),
         label="longest time without a success in ODPS",
         category="duration",
         better="lower",
@@ -169,7 +171,7 @@ METRICS: tuple[Metric, ...] = (
         label="ODPS table size",
         category="level",
     ),
-    *overload_metrics("odps", "ODPS", _STATEMENT, load_requests),
+    *create_overload_metrics("odps", "ODPS", _STATEMENT, load_requests),
     LEADERSHIP.create_metric(),
 )
 

@@ -8,7 +8,7 @@ from datetime import date, timedelta  # noqa: TID251 (values of columns, not sim
 import pyarrow as pa
 
 from feitian_sim.services.odps.config import EPOCH, ColumnStatisticsConfig
-from feitian_sim.services.odps.sql.types import arrow_type
+from feitian_sim.services.odps.sql.types import parse_arrow_type
 
 #: Maximum partitions of a table. Source: MaxCompute, "Limits".
 MAX_PARTITIONS = 60_000
@@ -20,7 +20,7 @@ def partition_shares(statistics: ColumnStatisticsConfig, kind: str) -> dict[str,
         raise ValueError("it cannot be NULL: remove nulls")
     values = [str(value) for value in statistics.values] or _enumerate(statistics, kind)
     try:
-        typed = pa.array(values).cast(arrow_type(kind)).cast(pa.string())
+        typed = pa.array(values).cast(parse_arrow_type(kind)).cast(pa.string())
     except pa.ArrowException:
         raise ValueError(f"its values, from {values[0]} to {values[-1]}, are not all of its type {kind}") from None
     values = typed.unique().to_pylist()
@@ -43,10 +43,10 @@ def _enumerate(statistics: ColumnStatisticsConfig, kind: str) -> list[str]:
     low, high = (int(bound) for bound in statistics.bounds)
     if isinstance(statistics.low, date) or kind == "DATE":
         ends = _parse_days((low, high), "") or [EPOCH + timedelta(days=bound) for bound in (low, high)]
-        return [day.isoformat() for day in _days_between(*ends)]
+        return [day.isoformat() for day in _list_days_between(*ends)]
     for suffix, layout in (("", "%Y%m%d"), ("01", "%Y%m")):
         if ends := _parse_days((low, high), suffix):
-            return list(dict.fromkeys(day.strftime(layout) for day in _days_between(*ends)))
+            return list(dict.fromkeys(day.strftime(layout) for day in _list_days_between(*ends)))
     if high - low >= MAX_PARTITIONS:
         raise ValueError(f"a table has at most {MAX_PARTITIONS:,} partitions: narrow low and high, or list the values")
     return [str(number) for number in range(low, high + 1)]
@@ -61,5 +61,5 @@ def _parse_days(numbers: Sequence[int], suffix: str) -> list[date]:
         return []
 
 
-def _days_between(first: date, last: date) -> list[date]:
+def _list_days_between(first: date, last: date) -> list[date]:
     return [first + timedelta(days=days) for days in range((last - first).days + 1)]

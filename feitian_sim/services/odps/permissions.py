@@ -14,7 +14,7 @@ def _project(message: Any) -> str:
     return f"{CELL}projects/{message.project}"
 
 
-def _commits(message: Any) -> str:
+def _format_commits_resource(message: Any) -> str:
     """Return the access-control resource that guards a project's commits; only query jobs use it."""
     return f"{CELL}projects/{message.project}/.commits"
 
@@ -23,5 +23,5 @@ NEEDS: dict[type, Need] = {
     m.RunStatement: Need("write", _project),
     m.PollQuery: Need("read", _project),
     m.UploadTable: Need("create", _project),
-    m.CommitQuery: Need("write", _commits),
+    m.CommitQuery: Need("write", _format_commits_resource),
 }

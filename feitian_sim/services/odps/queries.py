@@ -68,7 +68,7 @@ class Queries:
         self._waiting: dict[str, deque[str]] = {name: deque() for name in parts.config.projects}
         # Calls that wait for the end of a query.
         self._requested: dict[str, list[IncomingCall]] = {}
-        for query in list(self._log.all(Query).values()):
+        for query in list(self._log.get_all(Query).values()):
             if query.state in ("waiting", "running"):
                 self._advance(query)
             elif query.id in parts.ends:
@@ -82,12 +82,12 @@ class Queries:
         """The number of queries that are queued for their project's quota."""
         return sum(len(queue) for queue in self._waiting.values())
 
-    def waiting_since_ns(self) -> list[int]:
+    def list_waiting_since_ns(self) -> list[int]:
         """Return the time at which each queued query was accepted."""
-        queries = self._log.all(Query)
+        queries = self._log.get_all(Query)
         return [queries[query_id].started_ns for queue in self._waiting.values() for query_id in queue]
 
-    def counts(self, project: str) -> tuple[int, int]:
+    def count_queued_and_running(self, project: str) -> tuple[int, int]:
         """Return the numbers of queued and running queries in a project."""
         return len(self._waiting[project]), len(self._running[project])
 
@@ -126,7 +126,7 @@ class Queries:
         self._emit_quota(project)
         compiled, config = self._compiled[query.id], self._parts.config
         assert compiled.plan is not None, "only a query runs as a job"
-        target = self._target(compiled)
+        target = self._build_target(compiled)
         last = compiled.plan.stages[-1]
         fixed = target.fixed if target is not None else ()
         committer = QueryCommitter(
@@ -139,11 +139,11 @@ class Queries:
             fixed=fixed,
             is_for_table=target is not None,
         )
-        job = self._parts.builder.job(
+        job = self._parts.builder.build_job(
             _name_job(query.id),
             compiled.plan,
             compiled.tables,
-            folder=_folder(query),
+            folder=_format_output_folder(query),
             committer=committer,
             target=target,
             own=compiled.own,
@@ -166,7 +166,7 @@ class Queries:
             job.name, "job", job, partial(self._on_submitted, query.id), group=config.projects[project].group
         )
 
-    def _target(self, compiled: Compiled) -> Target | None:
+    def _build_target(self, compiled: Compiled) -> Target | None:
         """The table that a query writes to."""
         statement = compiled.statement
         if isinstance(statement, s.Insert):
@@ -188,14 +188,14 @@ class Queries:
 
     def _on_job_ended(self, query: str, status: object) -> None:
         """Handle the end of a query's job: fail the query unless its result has been committed."""
-        if self._log.all(Query)[query].state == "running":
+        if self._log.get_all(Query)[query].state == "running":
             reason = status.reason if isinstance(status, Status) else str(status)
             self._fail(
                 query, errors.RUNTIME if "of task" in reason else errors.FAILED, reason or "its job has disappeared"
             )
 
     def _fail(self, name: str, code: str, text: str) -> None:
-        query = self._log.all(Query)[name]
+        query = self._log.get_all(Query)[name]
         if query.state == "running":
             self._close(query, code, text)
 
@@ -222,7 +222,7 @@ class Queries:
             del self._running[project][query.id]
             self._emit_quota(project)
             if self._waiting[project]:
-                self._admit(self._log.all(Query)[self._waiting[project].popleft()])
+                self._admit(self._log.get_all(Query)[self._waiting[project].popleft()])
         self._emit_end(query)
         if query.state == "failed":
             self._discard_result(query)
@@ -233,13 +233,14 @@ class Queries:
         """Delete the files of a query whose failure is durable, once its job has ended."""
         warehouse = self._warehouse
         self._fuxi.end_of(
-            _name_job(query.id), lambda _: warehouse.owner.process(warehouse.delete_files_in(_folder(query)))
+            _name_job(query.id),
+            lambda _: warehouse.owner.process(warehouse.delete_files_in(_format_output_folder(query))),
         )
 
     def query(self, call: IncomingCall) -> None:
         """Handle a long poll for a query: reply when the query has ended, or when the poll expires."""
         requested: m.PollQuery = call.message
-        query = self._log.all(Query).get(requested.query)
+        query = self._log.get_all(Query).get(requested.query)
         if query is None or query.project != requested.project:
             call.reply(m.Rejected(errors.FAILED, f"there is no query {requested.query} in project {requested.project}"))
         elif query.state in ("waiting", "running"):
@@ -259,7 +260,7 @@ class Queries:
     def commit(self, call: IncomingCall) -> None:
         """Commit the files of a query, or reply with the reason why not."""
         requested: m.CommitQuery = call.message
-        query = self._log.all(Query).get(requested.query)
+        query = self._log.get_all(Query).get(requested.query)
         if query is None or query.state == "failed":
             call.reply(m.Committed("the query has ended already"))
             return
@@ -301,10 +302,10 @@ class Queries:
         if isinstance(statement, s.CreateTable):
             if stored is not None:
                 raise OdpsError(errors.DDL, f"another statement has made the table {name} meanwhile")
-            table = table_of(query.project, statement, has_rows=compiled.has_rows)
+            table = build_table_record(query.project, statement, has_rows=compiled.has_rows)
             there: Mapping[tuple[str, ...], Partition] = {}
         else:
-            if stored is None or _layout(stored.table) != _layout(compiled.used[name].table):
+            if stored is None or _get_layout(stored.table) != _get_layout(compiled.used[name].table):
                 raise OdpsError(errors.DDL, f"the table {name} has been dropped or changed meanwhile")
             table = stored.table if compiled.has_rows else replace(stored.table, has_rows=False)
             there = {partition.values: partition for partition in stored.partitions}
@@ -341,7 +342,7 @@ class Queries:
         less = sum(
             size for partition in partitions if partition.id in before for _, size, _ in before[partition.id].files
         )
-        size_bytes = self._warehouse.size_bytes(project) + more - less
+        size_bytes = self._warehouse.get_project_bytes(project) + more - less
         if size_bytes > maximum:
             raise OdpsError(
                 errors.QUOTA, f"project {project} may have {maximum} bytes in its tables, and would have {size_bytes}"
@@ -354,12 +355,12 @@ class Queries:
             project,
             len(self._running[project]),
             config.queries,
-            self._warehouse.size_bytes(project),
+            self._warehouse.get_project_bytes(project),
             -1 if config.storage is None else config.storage,
         )
 
 
-def _folder(query: Query) -> str:
+def _format_output_folder(query: Query) -> str:
     """The output directory of a query's job."""
     return f"{FOLDER}/{query.project}/{query.id}"
 
@@ -375,7 +376,7 @@ def _replaces_all_rows(statement: s.Statement, table: Table, partitions: Mapping
     return overwrites or not any(rows for partition in partitions.values() for _, _, rows in partition.files)
 
 
-def _layout(table: Table) -> tuple[object, ...]:
+def _get_layout(table: Table) -> tuple[object, ...]:
     return table.columns, table.partitioned_by
 
 
@@ -384,7 +385,7 @@ def _as_create_table(statement: s.Statement) -> s.CreateTable:
     return statement
 
 
-def table_of(project: str, statement: s.CreateTable, *, has_rows: bool = True) -> Table:
+def build_table_record(project: str, statement: s.CreateTable, *, has_rows: bool = True) -> Table:
     """The record of a new table."""
     schema = statement.schema
     columns = tuple((column.name, column.type) for column in schema.columns)

@@ -13,11 +13,11 @@ from feitian_sim.fuxi.job.external_sort import ExternalSort
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.services.odps.config import OdpsConfig
-from feitian_sim.services.odps.costs import compute_time_ns, estimate_rows, operator_time_ns
+from feitian_sim.services.odps.costs import compute_operator_time_ns, compute_time_ns, estimate_rows
 from feitian_sim.services.odps.map_reduce import MapReduceProgram, ProgramStage
-from feitian_sim.services.odps.sql.skew import instance_shares
+from feitian_sim.services.odps.sql.skew import compute_instance_shares
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
-from feitian_sim.services.odps.stage_program import DataStage, SizedStage, TableFile, Target, pattern_of
+from feitian_sim.services.odps.stage_program import DataStage, SizedStage, TableFile, Target, choose_pattern
 from feitian_sim.services.odps.stored_table import StoredTable, sum_scanned_bytes
 
 
@@ -38,36 +38,36 @@ class JobBuilder:
         self._config = config
         self._vector = vector
 
-    def costs(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> dict[Stage, StageCost]:
+    def estimate_costs(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> dict[Stage, StageCost]:
         """The expected cost of each stage, by the statistics of the tables."""
         stages = {stage.name: stage for stage in plan.stages}
-        found: dict[Stage, StageCost] = {}
+        stage_costs: dict[Stage, StageCost] = {}
         for stage in plan.stages:
             count = stage.instances
             scanned = sum_scanned_bytes(stage, tables)
             taken = np.zeros(count, dtype=np.int64)
             for stage_input in stage.inputs:
                 if isinstance(stage_input, StageInput):
-                    source, pattern = stages[stage_input.stage], pattern_of(stage, stage_input)
+                    source, pattern = stages[stage_input.stage], choose_pattern(stage, stage_input)
                     skew = source.shuffle_skew if pattern == "shuffle" else source.output_skew
-                    shares = (1.0,) if pattern == "broadcast" else instance_shares(skew, count) or (1 / count,)
+                    shares = (1.0,) if pattern == "broadcast" else compute_instance_shares(skew, count) or (1 / count,)
                     taken += (source.bytes_estimate * np.array(shares)).astype(np.int64)
             times_ns = [
                 compute_time_ns(self._config.costs, scanned // count, taken_bytes)
-                + operator_time_ns(self._config.costs, stage, estimate_rows(stage, instance))
+                + compute_operator_time_ns(self._config.costs, stage, estimate_rows(stage, instance))
                 for instance, taken_bytes in enumerate(taken.tolist())
             ]
-            found[stage] = StageCost(count, scanned + sum(taken.tolist()), sum(times_ns) // count, max(times_ns))
-        return found
+            stage_costs[stage] = StageCost(count, scanned + sum(taken.tolist()), sum(times_ns) // count, max(times_ns))
+        return stage_costs
 
     def read_bytes(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> int:
         """Return the table bytes that a query reads, counting only the partitions and columns that it needs."""
         return sum(sum_scanned_bytes(stage, tables) for stage in plan.stages)
 
-    def _external_sort(self, stage: Stage) -> ExternalSort | None:
+    def _plan_external_sort(self, stage: Stage) -> ExternalSort | None:
         """Return how a stage that sorts its shuffled input spills what exceeds the memory of a worker."""
         sorts = any(operator.kind == "compare" and operator.limit is None for operator in stage.operators)
-        if not sorts or not stage.inputs_by("shuffle"):
+        if not sorts or not stage.select_inputs("shuffle"):
             return None
         defaults = SortConfig()
         return ExternalSort(
@@ -78,7 +78,7 @@ class JobBuilder:
             moves=1,
         )
 
-    def job(
+    def build_job(
         self,
         name: str,
         plan: QueryPlan,
@@ -99,7 +99,7 @@ class JobBuilder:
             files: dict[str, TableFile] = {}
             for source in stage.inputs:
                 if isinstance(source, TableInput):
-                    for path, file in tables[source.table.lower()].files_for(source).items():
+                    for path, file in tables[source.table.lower()].select_files(source).items():
                         # Several inputs may read the same file.
                         there = files.get(path)
                         files[path] = file if there is None else replace(file, inputs=(*there.inputs, *file.inputs))
@@ -114,7 +114,7 @@ class JobBuilder:
                     files=tuple(files),
                     split_bytes=max(1, -(-total_bytes // count)) if files else 0,
                     combines_splits=True,
-                    sort=self._external_sort(stage),
+                    sort=self._plan_external_sort(stage),
                     output_path=folder if is_last else "",
                     program=self._build_program(stage, tables, files, sources, by_size, target if is_last else None, own),
                 )
@@ -148,7 +148,9 @@ def _build_edges(
     edges = []
     for source in stage.inputs:
         if isinstance(source, StageInput):
-            pattern = pattern_of(stage, source)
-            shares = instance_shares(sources[source.stage].shuffle_skew, instances) if pattern == "shuffle" else ()
+            pattern = choose_pattern(stage, source)
+            shares = (
+                compute_instance_shares(sources[source.stage].shuffle_skew, instances) if pattern == "shuffle" else ()
+            )
             edges.append(EdgePlan(places[source.stage], pattern=pattern, shares=shares))
     return tuple(dict.fromkeys(edges))

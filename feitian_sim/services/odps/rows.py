@@ -13,7 +13,7 @@ import pyarrow.compute as pc
 from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.services.odps.records import ColumnSummary
 from feitian_sim.services.odps.sql.partition import split
-from feitian_sim.services.odps.sql.types import arrow_type
+from feitian_sim.services.odps.sql.types import parse_arrow_type
 
 #: Overhead of a file or an output, in addition to its rows.
 _HEAD_BYTES = 64
@@ -35,11 +35,11 @@ class Rows:
     def __init__(self, table: pa.Table, keys: Sequence[str] = ()) -> None:
         self.table = table
         self.keys = tuple(keys)
-        self.size_bytes = _HEAD_BYTES + sum(column_bytes(column) for column in table.columns)
+        self.size_bytes = _HEAD_BYTES + sum(compute_column_bytes(column) for column in table.columns)
         # The parts of a shuffle, by their number.
         self._parts: dict[int, list[Rows]] = {}
 
-    def part(self, pattern: Pattern, number: int, parts: int) -> Rows:
+    def select_part(self, pattern: Pattern, number: int, parts: int) -> Rows:
         """See :class:`~feitian_sim.fuxi.job.data_program.Content`."""
         if parts == 1:
             return self
@@ -51,14 +51,14 @@ class Rows:
         first, end = count * number // parts, count * (number + 1) // parts
         return Rows(self.table.slice(first, end - first))
 
-    def within(self, offset_bytes: int, length_bytes: int, size_bytes: int) -> pa.Table:
+    def slice_byte_range(self, offset_bytes: int, length_bytes: int, size_bytes: int) -> pa.Table:
         """Return the slice of rows that corresponds to a byte range of a file of ``size_bytes``."""
         count = self.table.num_rows
         first, end = (count * at // size_bytes for at in (offset_bytes, offset_bytes + length_bytes))
         return self.table.slice(first, end - first)
 
 
-def column_bytes(column: pa.ChunkedArray) -> int:
+def compute_column_bytes(column: pa.ChunkedArray) -> int:
     """Return the size of a column in bytes, including a length field for each string."""
     kind = column.type
     if pa.types.is_boolean(kind):
@@ -72,15 +72,15 @@ def column_bytes(column: pa.ChunkedArray) -> int:
     return int(kind.bit_width) // 8 * len(column)
 
 
-def value_width(kind: str) -> float:
+def estimate_value_width(kind: str) -> float:
     """Return the default size in bytes of a value of the named type, for use when the real size is unknown."""
-    found = arrow_type(kind)
-    return found.bit_width / 8 if pa.types.is_primitive(found) or pa.types.is_decimal(found) else _TEXT_BYTES
+    data_type = parse_arrow_type(kind)
+    return data_type.bit_width / 8 if pa.types.is_primitive(data_type) or pa.types.is_decimal(data_type) else _TEXT_BYTES
 
 
-def column_summaries(table: pa.Table) -> tuple[ColumnSummary, ...]:
+def summarize_columns(table: pa.Table) -> tuple[ColumnSummary, ...]:
     """Statistics of each column."""
-    found: list[ColumnSummary] = []
+    summaries: list[ColumnSummary] = []
     rows = max(1, table.num_rows)
     for name, column in zip(table.column_names, table.columns, strict=True):
         low = high = None
@@ -94,8 +94,8 @@ def column_summaries(table: pa.Table) -> tuple[ColumnSummary, ...]:
             if low is not None and high is not None and not isfinite(high - low):
                 low = high = None
         distinct = None if pa.types.is_nested(kind) else float(pc.count_distinct(column).as_py())
-        found.append((name, distinct, column_bytes(column) / rows, column.null_count / rows, low, high, ()))
-    return tuple(found)
+        summaries.append((name, distinct, compute_column_bytes(column) / rows, column.null_count / rows, low, high, ()))
+    return tuple(summaries)
 
 
 def as_csv(table: pa.Table) -> str:

@@ -14,7 +14,7 @@ from feitian_sim.runtime.lint import KeyPath, LintContext, format_key_path
 from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
-from feitian_sim.services.odps.loads.queries import statements_of
+from feitian_sim.services.odps.loads.queries import split_statements
 from feitian_sim.services.odps.sql import SqlError, Statement, Tables, TableSchema, compile_statement
 from feitian_sim.services.odps.sql.errors import suggest_name
 from feitian_sim.services.odps.sql.statements import CreateTable, DropTable, SetFlag
@@ -51,7 +51,7 @@ class _Source:
     position: Position
     in_sql_file: bool = False
 
-    def problem(self, error: SqlError) -> Problem:
+    def build_problem(self, error: SqlError) -> Problem:
         """Build the lint warning that this statement will fail with ``error``."""
         position, detail = self.position, str(error)
         if self.in_sql_file and error.line:
@@ -63,18 +63,18 @@ class _Source:
 
 def lint_statements(scenario: LintContext) -> Iterator[Problem]:
     """A warning for each statement that will fail or has no effect, and for each file that cannot be read."""
-    odps = scenario.config(OdpsConfig)
+    odps = scenario.find_config(OdpsConfig)
     if odps is None:
         return
-    loads = [(path, load) for path, load in scenario.items("load") if isinstance(load, OdpsQueriesLoad)]
+    loads = [(path, load) for path, load in scenario.list_items("load") if isinstance(load, OdpsQueriesLoad)]
     for project in dict.fromkeys(load.project for _, load in loads):
         tables: dict[str, TableSchema] = {}
         for index, table in enumerate(odps.tables):
             try:
                 if table.project == project:
-                    tables[table.name.lower()] = load_initial_schema(table, scenario.data_file)
+                    tables[table.name.lower()] = load_initial_schema(table, scenario.resolve_data_file)
             except ScenarioError as error:
-                yield scenario.problem(
+                yield scenario.create_problem(
                     ("odps", "tables", index), f"{error}; the SQL of project {project} was not checked"
                 )
                 break
@@ -97,9 +97,9 @@ def _lint_loads(
     pending: list[_Source] = []
     for path, load in loads:
         try:
-            pending += _sources(scenario, path, load)
+            pending += _list_sources(scenario, path, load)
         except (ScenarioError, SqlError, UnicodeDecodeError) as error:
-            yield scenario.problem((*path, "file"), f"the statements of {load.file} cannot be read: {error}")
+            yield scenario.create_problem((*path, "file"), f"the statements of {load.file} cannot be read: {error}")
     ordered = len(loads) == 1 and loads[0][1].order == "round-robin"
     while True:
         known = len(tables)
@@ -114,22 +114,22 @@ def _lint_loads(
                 advice = "".join(f"; set odps.{own}" for own, flags in _FLAGS.items() if result.name.lower() in flags)
                 yield Problem(source.position, f"{key}: SET {result.name} has no effect in the simulation{advice}", key)
         if ordered or len(tables) == known:
-            yield from (source.problem(failure) for source, failure in failed)
+            yield from (source.build_problem(failure) for source, failure in failed)
             return
         pending = [source for source, _ in failed]
 
 
-def _sources(scenario: LintContext, path: KeyPath, load: OdpsQueriesLoad) -> Iterator[_Source]:
+def _list_sources(scenario: LintContext, path: KeyPath, load: OdpsQueriesLoad) -> Iterator[_Source]:
     for name, text in load.queries.items():
         key = (*path, "queries", name)
-        yield _Source(name, text, key, scenario.source.value(key))
+        yield _Source(name, text, key, scenario.source.locate_value(key))
     if load.file is None:
         return
-    file = scenario.data_file(load.file)
+    file = scenario.resolve_data_file(load.file)
     with open_text(file) as opened:
         script = opened.read()
     start = 0
-    for name, text in statements_of(script):
+    for name, text in split_statements(script):
         start = script.index(text, start)
         position = Position(str(file), script.count("\n", 0, start) + 1, start - script.rfind("\n", 0, start))
         start += len(text)
@@ -145,8 +145,8 @@ def _compile(text: str, schemas: tuple[TableSchema, ...]) -> Statement | SqlErro
     """
     tables = Tables({schema.name: schema for schema in schemas})
     if program := PROGRAM_STATEMENT.match(text):
-        missing = [name for name in (program[2].lower(), program[3].lower()) if tables.schema(name) is None]
-        return _no_table(missing[0], tables.names()) if missing else None
+        missing = [name for name in (program[2].lower(), program[3].lower()) if tables.find_schema(name) is None]
+        return _build_no_table_error(missing[0], tables.list_names()) if missing else None
     try:
         return compile_statement(text, tables)[0]
     except SqlError as error:
@@ -162,11 +162,11 @@ def _apply(statement: Statement | None, tables: dict[str, TableSchema], *, order
         tables.setdefault(name, statement.schema)
     elif isinstance(statement, DropTable):
         if statement.table not in tables and not statement.if_exists:
-            return _no_table(statement.table, tuple(tables))
+            return _build_no_table_error(statement.table, tuple(tables))
         if ordered:
             tables.pop(statement.table, None)
     return None
 
 
-def _no_table(name: str, known: Sequence[str]) -> SqlError:
+def _build_no_table_error(name: str, known: Sequence[str]) -> SqlError:
     return SqlError(f"no table {name}{suggest_name(name, known)}", code=errors.NO_TABLE)

@@ -19,19 +19,25 @@ from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import SimulatedError, record
 from feitian_sim.services.odps.config import OdpsConfig
-from feitian_sim.services.odps.costs import compute_time_ns, count_rows, estimate_rows, map_join_error, operator_time_ns
+from feitian_sim.services.odps.costs import (
+    compute_operator_time_ns,
+    compute_time_ns,
+    count_rows,
+    estimate_rows,
+    map_join_error,
+)
 from feitian_sim.services.odps.rows import Rows
 from feitian_sim.services.odps.sql.engine import run_stage_cached
-from feitian_sim.services.odps.sql.errors import SqlError, internal_error
-from feitian_sim.services.odps.sql.skew import instance_shares
+from feitian_sim.services.odps.sql.errors import SqlError, build_internal_error
+from feitian_sim.services.odps.sql.skew import compute_instance_shares
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
-from feitian_sim.services.odps.sql.types import arrow_type
+from feitian_sim.services.odps.sql.types import parse_arrow_type
 
 #: What an instance has read of earlier stages.
 Taken = Mapping[tuple[str, Pattern], Sequence[Any]]
 
 
-def pattern_of(stage: Stage, stage_input: StageInput) -> Pattern:
+def choose_pattern(stage: Stage, stage_input: StageInput) -> Pattern:
     """Return how an earlier stage's rows reach this stage; always broadcast if it has one task instance."""
     return "broadcast" if stage.single else stage_input.exchange
 
@@ -74,12 +80,12 @@ class SizedStage:
 
     def compute_ns(self, instance: InstanceView) -> int:
         """Return a task instance's CPU time, from the bytes that it reads and the estimated rows of its operators."""
-        operators_ns = operator_time_ns(self._costs, self.stage, estimate_rows(self.stage, instance.number))
+        operators_ns = compute_operator_time_ns(self._costs, self.stage, estimate_rows(self.stage, instance.number))
         return operators_ns + compute_time_ns(self._costs, self.read_bytes(instance), sum(instance.taken.values()))
 
     def output_bytes(self, instance: InstanceView) -> int:
         """Return a task instance's share of the stage's estimated output bytes, allowing for key skew."""
-        if shares := instance_shares(self.stage.output_skew, instance.instances):
+        if shares := compute_instance_shares(self.stage.output_skew, instance.instances):
             return max(1, int(self.stage.bytes_estimate * shares[instance.number]))
         return max(1, int(self.stage.bytes_estimate) // instance.instances)
 
@@ -116,7 +122,7 @@ class DataStage(SizedStage):
         except SqlError as error:
             raise SimulatedError(str(error)) from None
         except Exception as error:
-            raise SimulatedError(str(internal_error(error))) from None
+            raise SimulatedError(str(build_internal_error(error))) from None
 
     def _run(self, instance: InstanceView, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         relations: dict[str, pa.Table] = {}
@@ -125,14 +131,16 @@ class DataStage(SizedStage):
                 relations[stage_input.name] = self._read_splits(stage_input, files)
             else:
                 relations[stage_input.name] = self._concatenate_input(stage_input, taken)
-        broadcast = [relations[source.name] for source in self.stage.inputs_by("broadcast")]
+        broadcast = [relations[source.name] for source in self.stage.select_inputs("broadcast")]
         broadcast_bytes = sum(Rows(side).size_bytes for side in broadcast)
         if error := map_join_error(self._config, self.stage, sum(map(len, broadcast)), broadcast_bytes):
             raise SimulatedError(error)
         table = run_stage_cached(self.stage.sql, relations)
         taken_bytes = sum(part.size_bytes for parts in taken.values() for part in parts)
         compute_ns = compute_time_ns(self._costs, self.read_bytes(instance), taken_bytes)
-        compute_ns += operator_time_ns(self._costs, self.stage, count_rows(self.stage, instance.number, relations, table))
+        compute_ns += compute_operator_time_ns(
+            self._costs, self.stage, count_rows(self.stage, instance.number, relations, table)
+        )
         if self._target is None:
             return DataOutput(compute_ns, Rows(table, self.stage.shuffle_by))
         return self._build_output(compute_ns, table, self._target)
@@ -140,13 +148,13 @@ class DataStage(SizedStage):
     def _read_splits(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
         """Return the rows in a task instance's file splits of a table, with the partition columns filled in."""
         types = self._types[scan.name]
-        schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in scan.columns])
+        schema = pa.schema([(name.lower(), parse_arrow_type(types[name.lower()])) for name in scan.columns])
         parts = [schema.empty_table()]
         for split, rows in files:
             file = self._files[split.path]
             if scan.name not in file.inputs:
                 continue
-            table = rows.within(split.offset_bytes, split.length_bytes, file.size_bytes)
+            table = rows.slice_byte_range(split.offset_bytes, split.length_bytes, file.size_bytes)
             values = dict(file.values)
             columns = [
                 pa.array([values[field.name]] * table.num_rows, pa.string()).cast(field.type)
@@ -158,10 +166,10 @@ class DataStage(SizedStage):
         return pa.concat_tables(parts)
 
     def _concatenate_input(self, stage_input: StageInput, taken: Taken) -> pa.Table:
-        parts = [part.table for part in taken.get((stage_input.stage, pattern_of(self.stage, stage_input)), ())]
+        parts = [part.table for part in taken.get((stage_input.stage, choose_pattern(self.stage, stage_input)), ())]
         if not parts:
             columns = self._sources[stage_input.stage].columns
-            return pa.schema([(column.name, arrow_type(column.type)) for column in columns]).empty_table()
+            return pa.schema([(column.name, parse_arrow_type(column.type)) for column in columns]).empty_table()
         # An empty output may have the null type where the others have a real one.
         return pa.concat_tables(parts, promote_options="permissive")
 
@@ -170,14 +178,14 @@ class DataStage(SizedStage):
         own = len(target.columns)
         try:
             columns = [
-                column.cast(arrow_type(kind))
+                column.cast(parse_arrow_type(kind))
                 for column, (_, kind) in zip(table.columns[:own], target.columns, strict=True)
             ]
         except pa.ArrowInvalid as error:
             raise SimulatedError(f"a row does not fit into the table: {error}") from None
         rows = pa.table(columns, names=[name for name, _ in target.columns])
         if not target.dynamic:
-            return DataOutput(compute_ns, Rows(rows), ((file_name(target.fixed), Rows(rows)),))
+            return DataOutput(compute_ns, Rows(rows), ((format_partition_suffix(target.fixed), Rows(rows)),))
         keys = pa.table([column.cast(pa.string()) for column in table.columns[own:]], names=list(target.dynamic))
         for name in target.dynamic:
             if keys.column(name).null_count:
@@ -194,10 +202,10 @@ class DataStage(SizedStage):
                 same = pc.equal(keys.column(name), key[name])
                 mask = same if mask is None else pc.and_(mask, same)
             values = (*target.fixed, *(str(key[name]) for name in target.dynamic))
-            files.append((file_name(values), Rows(rows.filter(mask))))
+            files.append((format_partition_suffix(values), Rows(rows.filter(mask))))
         return DataOutput(compute_ns, Rows(rows), tuple(files))
 
 
-def file_name(values: Sequence[str]) -> str:
+def format_partition_suffix(values: Sequence[str]) -> str:
     """Return the file name suffix that encodes these partition values."""
     return "".join(f",{quote(value, safe='')}" for value in values)

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.runtime.retry_contract import Execution, RequestTable
@@ -18,7 +18,7 @@ from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.costs import map_join_error
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.explain import explain_statement
-from feitian_sim.services.odps.queries import Queries, QueryContext, table_of
+from feitian_sim.services.odps.queries import Queries, QueryContext, build_table_record
 from feitian_sim.services.odps.records import Partition, Query, partition_id
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.stages import QueryPlan
@@ -117,7 +117,9 @@ class Statements:
         statement = compiled.statement
         match statement:
             case s.ShowTables():
-                return ("table",), tuple((stored_table.table.name,) for stored_table in self._warehouse.tables(project))
+                return ("table",), tuple(
+                    (stored_table.table.name,) for stored_table in self._warehouse.list_tables(project)
+                )
             case s.ShowPartitions():
                 stored = self._get_table(project, statement.table)
                 return ("partition",), tuple((partition.id.partition("/")[2],) for partition in stored.partitions)
@@ -141,7 +143,7 @@ class Statements:
         """Execute a DDL statement. ``record``: the statement's record, which is logged together with the change."""
         match statement:
             case s.CreateTable():
-                table = table_of(project, statement)
+                table = build_table_record(project, statement)
                 partitions = [] if table.partitioned_by else [Partition(f"{table.id}/", table.id, (), (), self._sim.now)]
                 self._warehouse.change("create", table, partitions, more=(record,), then=done)
             case s.DropTable():
@@ -213,9 +215,9 @@ def _check_memory(plan: QueryPlan, config: OdpsConfig) -> None:
     """Fail a query that runs by size if a map join does not fit. With real rows, its instances find that out."""
     stages = {stage.name: stage for stage in plan.stages}
     for stage in plan.stages:
-        sides = [stages[source.stage] for source in stage.inputs_by("broadcast")]
-        rows = plain_sum(side.rows_estimate for side in sides)
-        if error := map_join_error(config, stage, rows, plain_sum(side.bytes_estimate for side in sides)):
+        sides = [stages[source.stage] for source in stage.select_inputs("broadcast")]
+        rows = sum_sequentially(side.rows_estimate for side in sides)
+        if error := map_join_error(config, stage, rows, sum_sequentially(side.bytes_estimate for side in sides)):
             raise OdpsError(errors.RUNTIME, error)
 
 

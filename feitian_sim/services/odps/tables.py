@@ -14,14 +14,14 @@ import pyarrow.parquet
 from sqlglot.errors import ParseError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.services.odps.config import ColumnStatisticsConfig, TableConfig
 from feitian_sim.services.odps.partition_values import MAX_PARTITIONS, partition_shares
 from feitian_sim.services.odps.records import ColumnSummary, Table
-from feitian_sim.services.odps.rows import Rows, column_summaries, value_width
+from feitian_sim.services.odps.rows import Rows, estimate_value_width, summarize_columns
 from feitian_sim.services.odps.sql import Column, SqlError, Tables, TableSchema, compile_statement
 from feitian_sim.services.odps.sql import statements as s
-from feitian_sim.services.odps.sql.types import arrow_type, type_name
+from feitian_sim.services.odps.sql.types import format_type_name, parse_arrow_type
 
 #: A partition's values, and its files: (bytes, rows, content or None).
 FirstPartition = tuple[tuple[str, ...], tuple[tuple[int, int, Rows | None], ...]]
@@ -44,7 +44,7 @@ def load_initial_table(config: TableConfig, data_file: Callable[[str], Path]) ->
                 f"(columns: {', '.join(rows.column_names)})"
             )
     own = [name for name in rows.column_names if name not in keys]
-    types = {name: type_name(rows.schema.field(name).type) for name in rows.column_names}
+    types = {name: format_type_name(rows.schema.field(name).type) for name in rows.column_names}
     name = config.name.lower()
     table = Table(
         f"{config.project}.{name}",
@@ -53,7 +53,7 @@ def load_initial_table(config: TableConfig, data_file: Callable[[str], Path]) ->
         tuple((column, types[column]) for column in own),
         tuple((key, types[key]) for key in keys),
         config.lifecycle,
-        column_summaries(rows),
+        summarize_columns(rows),
     )
     if not keys:
         return table, (((), _split_into_files(rows, config.files)),)
@@ -76,7 +76,7 @@ def load_initial_schema(config: TableConfig, data_file: Callable[[str], Path]) -
     columns = _parse_columns(config)
     if not columns and config.file is not None:
         rows = _read(config, data_file(config.file), (), schema_only=True)
-        columns = tuple(Column(field.name, type_name(field.type)) for field in rows.schema)
+        columns = tuple(Column(field.name, format_type_name(field.type)) for field in rows.schema)
     if config.file is None:
         _partition_shares(config, columns)
     by_name = {column.name: column for column in columns}
@@ -102,7 +102,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
         if path.suffix == ".parquet":
             rows = pyarrow.parquet.read_schema(path).empty_table() if schema_only else pyarrow.parquet.read_table(path)
         else:
-            types = {column.name: arrow_type(column.type) for column in given}
+            types = {column.name: parse_arrow_type(column.type) for column in given}
             rows = pyarrow.csv.read_csv(path, convert_options=pyarrow.csv.ConvertOptions(column_types=types))
         names = [name.lower() for name in rows.column_names]
         twice = next((name for name in names if names.count(name) > 1), None)
@@ -112,7 +112,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
             )
         rows = rows.rename_columns(names)
         if not given:
-            return rows.cast(pa.schema([(field.name, _nearest_type(field.type)) for field in rows.schema]))
+            return rows.cast(pa.schema([(field.name, _choose_nearest_type(field.type)) for field in rows.schema]))
         missing = [column.name for column in given if column.name not in rows.column_names]
         if missing:
             raise ScenarioError(
@@ -120,7 +120,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
                 f"(columns: {', '.join(rows.column_names)})"
             )
         return pa.table(
-            [rows.column(column.name).cast(arrow_type(column.type)) for column in given],
+            [rows.column(column.name).cast(parse_arrow_type(column.type)) for column in given],
             names=[column.name for column in given],
         )
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
@@ -129,14 +129,14 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
         raise ScenarioError(f"table {config.name}: {config.file} is not in UTF-8; save it in that encoding") from None
 
 
-def _nearest_type(kind: pa.DataType) -> pa.DataType:
+def _choose_nearest_type(kind: pa.DataType) -> pa.DataType:
     """Return the supported type closest to a file's column type; string if none fits, as for a time of day."""
     if pa.types.is_dictionary(kind):
-        return _nearest_type(kind.value_type)
+        return _choose_nearest_type(kind.value_type)
     if pa.types.is_unsigned_integer(kind):
         return pa.int64()
     try:
-        return arrow_type(type_name(kind))
+        return parse_arrow_type(format_type_name(kind))
     except (KeyError, ParseError):
         return pa.string()
 
@@ -152,7 +152,7 @@ def _count_distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | No
     """Return a column's distinct count: as configured, or else the maximum that its type and bounds allow."""
     if statistics.distinct is not None:
         return statistics.distinct
-    arrow = arrow_type(kind)
+    arrow = parse_arrow_type(kind)
     if statistics.bounds is not None and (pa.types.is_integer(arrow) or pa.types.is_date(arrow)):
         low, high = statistics.bounds
         return high - low + 1
@@ -165,17 +165,25 @@ def _summarize(column: Column, statistics: ColumnStatisticsConfig, distinct: flo
         others = inf if distinct is None else max(1.0, distinct - len(groups))
         groups.append((statistics.other_share / (1 - statistics.nulls), others))
     low, high = statistics.bounds or (None, None)
-    return column.name, distinct, statistics.width or value_width(column.type), statistics.nulls, low, high, tuple(groups)
+    return (
+        column.name,
+        distinct,
+        statistics.width or estimate_value_width(column.type),
+        statistics.nulls,
+        low,
+        high,
+        tuple(groups),
+    )
 
 
-def _statistics(config: TableConfig, columns: tuple[Column, ...]) -> dict[str, ColumnStatisticsConfig]:
+def _resolve_statistics(config: TableConfig, columns: tuple[Column, ...]) -> dict[str, ColumnStatisticsConfig]:
     """Return the statistics of every column by name. Raises ScenarioError."""
-    found = {column.name: ColumnStatisticsConfig() for column in columns}
+    statistics_by_column = {column.name: ColumnStatisticsConfig() for column in columns}
     for name, statistics in config.statistics.items():
-        if name.lower() not in found:
+        if name.lower() not in statistics_by_column:
             raise ScenarioError(f"table {config.name}: statistics of {name}, which is not among its columns")
-        found[name.lower()] = statistics
-    return found
+        statistics_by_column[name.lower()] = statistics
+    return statistics_by_column
 
 
 def _partition_shares(config: TableConfig, columns: tuple[Column, ...]) -> dict[str, dict[str, float]]:
@@ -188,7 +196,7 @@ def _partition_shares(config: TableConfig, columns: tuple[Column, ...]) -> dict[
                 f"table {config.name}: add its partition column {key} to its columns ({', '.join(types)})"
             )
         try:
-            shares[key] = partition_shares(_statistics(config, columns)[key], types[key])
+            shares[key] = partition_shares(_resolve_statistics(config, columns)[key], types[key])
         except (ValueError, OverflowError) as error:
             raise ScenarioError(f"table {config.name}: partition column {key}: {error}") from None
     if len(shares) == len(columns):
@@ -201,7 +209,7 @@ def _partition_shares(config: TableConfig, columns: tuple[Column, ...]) -> dict[
 def _build_from_statistics(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
     """Build a table and its partitions from statistics alone, without actual rows."""
     assert config.rows is not None, "a table without a file has a number of rows"
-    statistics = _statistics(config, columns)
+    statistics = _resolve_statistics(config, columns)
     shares = _partition_shares(config, columns)
     summaries = []
     for column in columns:
@@ -220,7 +228,7 @@ def _build_from_statistics(config: TableConfig, columns: tuple[Column, ...]) -> 
         figures=tuple(summaries),
         has_rows=False,
     )
-    row_bytes = plain_sum(statistics[column].width or value_width(kind) for column, kind in table.columns)
+    row_bytes = sum_sequentially(statistics[column].width or estimate_value_width(kind) for column, kind in table.columns)
     partitions: list[FirstPartition] = []
     assigned_share = 0.0
     for values in product(*shares.values()):

@@ -43,22 +43,22 @@ class Warehouse:
         # By the id of the table, in the order in which they were made.
         self._stored: dict[str, StoredTable] = {}
         self._sizes: dict[str, int] = dict.fromkeys(config.projects, 0)
-        of_tables: dict[str, list[Partition]] = {name: [] for name in log.all(Table)}
-        for partition in log.all(Partition).values():
+        of_tables: dict[str, list[Partition]] = {name: [] for name in log.get_all(Table)}
+        for partition in log.get_all(Partition).values():
             of_tables[partition.table].append(partition)
-        for table in log.all(Table).values():
+        for table in log.get_all(Table).values():
             self._store(table, of_tables[table.id])
         self._lifecycle: Timer | None = None
         self._watch_lifecycles()
-        if unused := list(log.all(UnusedFile)):
+        if unused := list(log.get_all(UnusedFile)):
             owner.process(self._delete_unused(unused))
 
     def _store(self, table: Table, partitions: Iterable[Partition]) -> None:
         stored = StoredTable(table, tuple(sorted(partitions, key=lambda partition: partition.values)))
-        self._sizes[table.project] += stored.size_bytes - self._size(table.id)
+        self._sizes[table.project] += stored.size_bytes - self._get_table_bytes(table.id)
         self._stored[table.id] = stored
 
-    def _size(self, table: str) -> int:
+    def _get_table_bytes(self, table: str) -> int:
         stored = self._stored.get(table)
         return 0 if stored is None else stored.size_bytes
 
@@ -68,12 +68,12 @@ class Warehouse:
         """Return a project's table by name, or None. The same object is returned until the table changes."""
         return self._stored.get(f"{project}.{name}")
 
-    def tables(self, project: str) -> tuple[StoredTable, ...]:
+    def list_tables(self, project: str) -> tuple[StoredTable, ...]:
         """Return a project's tables, sorted by name."""
-        found = [stored for stored in self._stored.values() if stored.table.project == project]
-        return tuple(sorted(found, key=lambda stored: stored.table.name))
+        project_tables = [stored for stored in self._stored.values() if stored.table.project == project]
+        return tuple(sorted(project_tables, key=lambda stored: stored.table.name))
 
-    def size_bytes(self, project: str) -> int:
+    def get_project_bytes(self, project: str) -> int:
         """The size of all tables of a project."""
         return self._sizes[project]
 
@@ -174,26 +174,29 @@ class Warehouse:
 
     # Lifecycles
 
-    def _expires_ns(self, stored: StoredTable) -> list[tuple[int, Partition]]:
+    def _list_expiry_times_ns(self, stored: StoredTable) -> list[tuple[int, Partition]]:
         return [(partition.changed_ns + stored.table.lifecycle_days * DAY, partition) for partition in stored.partitions]
 
     def _watch_lifecycles(self) -> None:
         """Set a timer for the earliest lifecycle expiry, if any."""
         due_ns = [
-            at for stored in self._stored.values() if stored.table.lifecycle_days for at, _ in self._expires_ns(stored)
+            at
+            for stored in self._stored.values()
+            if stored.table.lifecycle_days
+            for at, _ in self._list_expiry_times_ns(stored)
         ]
         if self._lifecycle is not None:
             self._lifecycle.cancel()
             self._lifecycle = None
         if due_ns:
-            self._lifecycle = self.owner.timer(max(0, min(due_ns) - self._sim.now), self._end_lifecycles)
+            self._lifecycle = self.owner.start_timer(max(0, min(due_ns) - self._sim.now), self._end_lifecycles)
 
     def _end_lifecycles(self) -> None:
         self._lifecycle = None
         for stored in list(self._stored.values()):
             if not stored.table.lifecycle_days:
                 continue
-            old = [partition for at, partition in self._expires_ns(stored) if at <= self._sim.now]
+            old = [partition for at, partition in self._list_expiry_times_ns(stored) if at <= self._sim.now]
             if old and stored.table.partitioned_by:
                 # In a partitioned table only the partitions expire.
                 self.change("lifecycle", stored.table, gone=old)

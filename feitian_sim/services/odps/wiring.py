@@ -46,13 +46,13 @@ class OdpsCell:
         self._election = context.election(SERVICE, ELECTION, config.session)
         #: The content of files of Pangu, by path.
         self.contents: dict[str, Any] = fuxi.contents
-        vector = fuxi.config.resources.dimensions.vector(config.worker.amounts())
+        vector = fuxi.config.resources.dimensions.build_vector(config.worker.compute_amounts())
         queries = QueryContext(
             config,
             JobBuilder(config, vector),
             Compiler(config, context.programs),
             self.contents,
-            self._election.directory_on,
+            self._election.create_directory,
         )
         parts = MasterContext(
             kuafu=context.kuafu,
@@ -69,7 +69,7 @@ class OdpsCell:
         self._tables = [load_initial_table(table, context.data_file) for table in config.tables]
         self._ready = Latch()
         #: Calls its callback as soon as the scenario's initial tables have been loaded.
-        self.when_ready = self._ready.when_open
+        self.when_ready = self._ready.call_when_open
         context.at_start.append(lambda: sim.process(self._load()))
         sim.probes.append(self._sample)
         sim.final_probes.append(self._emit_waiting)
@@ -82,7 +82,7 @@ class OdpsCell:
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
         yield self._sim.all_of(written)
         if written:
-            for link_class, size_bytes in self._context.datacenter.network.traffic().items():
+            for link_class, size_bytes in self._context.datacenter.network.sum_traffic_bytes().items():
                 self._sim.emit(SetupTraffic(link_class, size_bytes))
         self._ready.open()
 
@@ -137,14 +137,14 @@ class OdpsCell:
         """A client process on a machine, which acts for a user."""
         self._clients += 1
         owner, port = self._sim.owner(f"odps.client.{name}"), FIRST_CLIENT_PORT + self._clients
-        endpoint = self._context.kuafu.endpoint(owner, machine, port, self._context.identities.user(user))
-        return self.client_of(endpoint, project, user, name, load)
+        endpoint = self._context.kuafu.open_endpoint(owner, machine, port, self._context.identities.issue_for_user(user))
+        return self.create_client_for(endpoint, project, user, name, load)
 
-    def client_of(self, endpoint: Endpoint, project: str, user: str, name: str, load: str = "") -> OdpsClient:
+    def create_client_for(self, endpoint: Endpoint, project: str, user: str, name: str, load: str = "") -> OdpsClient:
         """Create a client for the process that owns ``endpoint``."""
         # The client of Pangu is created on first use.
         reader = cache(lambda: self._pangu.client_of(endpoint.owner, endpoint.machine, f"odps.{name}"))
-        directory = self._election.directory_on(endpoint.machine)
+        directory = self._election.create_directory(endpoint.machine)
         return OdpsClient(
             self._sim,
             endpoint,
@@ -162,13 +162,13 @@ class OdpsCell:
         term = next((master.term for master in self.masters if master.term is not None), None)
         if term is not None and self._sim.facts.wants(ProjectSampled):
             for project in self.config.projects:
-                waiting, running = term.queries.counts(project)
-                self._sim.emit(ProjectSampled(project, waiting, running, term.warehouse.size_bytes(project)))
+                waiting, running = term.queries.count_queued_and_running(project)
+                self._sim.emit(ProjectSampled(project, waiting, running, term.warehouse.get_project_bytes(project)))
 
     def _emit_waiting(self) -> None:
         """Report the queries that still wait for their project's quota at the end of the run."""
         term = next((master.term for master in self.masters if master.term is not None), None)
-        for started_ns in term.queries.waiting_since_ns() if term is not None else ():
+        for started_ns in term.queries.list_waiting_since_ns() if term is not None else ():
             self._sim.emit(Unfinished(QueryStarted.kind, "wait", "", started_ns, 1))
 
 

@@ -14,7 +14,7 @@ from feitian_sim.services.oss.errors import (
     OPERATION_ABORTED,
     OssError,
 )
-from feitian_sim.services.oss.index import BUCKETS, CLOSED_NS, Index, bucket_of
+from feitian_sim.services.oss.index import BUCKETS, CLOSED_NS, Index, decode_bucket
 from feitian_sim.services.oss.names import check_bucket_name
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
@@ -32,7 +32,7 @@ class Buckets:
     def create(self, requested: m.CreateBucket) -> Generator[Any, Any, m.Done]:
         """Create a bucket."""
         check_bucket_name(requested.bucket)
-        bucket_id = requested.request or self._index.new_stamp()
+        bucket_id = requested.request or self._index.allocate_stamp()
         row: Row = {"id": bucket_id, "versioning": requested.versioning, "created": self._sim.now}
         write = RowWrite("put", (requested.bucket,), row, condition=Condition(exists=False))
         try:
@@ -45,7 +45,7 @@ class Buckets:
 
     def delete(self, requested: m.DeleteBucket) -> Generator[Any, Any, m.Done]:
         """Delete an empty bucket. Writes are blocked first, so that none slips in during the emptiness check."""
-        bucket = yield from self._index.bucket(requested.bucket, fresh=True)
+        bucket = yield from self._index.resolve_bucket(requested.bucket, fresh=True)
         if (yield from self._index.is_empty(bucket)):
             closed_until_ns = self._sim.now + CLOSED_NS
             yield from self._index.close_bucket(bucket, closed_until_ns)
@@ -62,14 +62,14 @@ class Buckets:
         """Set whether a bucket keeps versions from now on."""
         if not requested.versioning:
             raise OssError(INVALID_ARGUMENT, "versioning is Enabled or Suspended: versions that were kept stay")
-        bucket = yield from self._index.bucket(requested.bucket, fresh=True)
+        bucket = yield from self._index.resolve_bucket(requested.bucket, fresh=True)
         yield from self._index.change_bucket(bucket, {"versioning": requested.versioning}, requested.request)
         return m.Done()
 
     def list(self, _: m.ListBuckets) -> Generator[Any, Any, m.BucketsListed]:
         """List the buckets."""
         rows = yield from self._index.tables.scan(BUCKETS, (), ())
-        found = [bucket_of(str(name), row, self._sim.now) for (name,), row in rows]
+        found = [decode_bucket(str(name), row, self._sim.now) for (name,), row in rows]
         return m.BucketsListed(
             tuple([m.BucketInfo(bucket.name, bucket.versioning, bucket.created_ns) for bucket in found])
         )

@@ -26,7 +26,15 @@ from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.kuafu.service_client import NameResolver
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.config import OssClientConfig
-from feitian_sim.services.oss.content import Content, concatenate, content_of, etag_of, etag_of_parts, part_of, size_of
+from feitian_sim.services.oss.content import (
+    Content,
+    compute_etag,
+    compute_multipart_etag,
+    concatenate,
+    create_content,
+    slice_content,
+    sum_content_bytes,
+)
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
     ENTITY_TOO_LARGE,
@@ -115,7 +123,7 @@ class ObjectClient:
             message = replace(message, has_idle_timeout=True)
         repeatable = not isinstance(message, _ONCE)
 
-        def error_in(reply: Any) -> CallError | None:
+        def find_call_error(reply: Any) -> CallError | None:
             if not isinstance(reply, m.Rejected):
                 return None
             if reply.code == INTERNAL_ERROR and repeatable:
@@ -133,7 +141,9 @@ class ObjectClient:
                 done(OssError(_CODES.get(error.kind, REQUEST_TIMEOUT), str(error)))
 
         left_ns = max(0, self._config.request_ns(self._sim.now, until_ns))
-        self._caller.call(_TARGET, message, left_ns, on_reply, on_failure, repeatable=repeatable, error_in=error_in)
+        self._caller.call(
+            _TARGET, message, left_ns, on_reply, on_failure, repeatable=repeatable, error_in=find_call_error
+        )
 
     def query(self, message: object, until_ns: int | None = None) -> Steps:
         """Send a request; returns its answer, at the latest at the time ``until_ns``. Raises :class:`OssError`."""
@@ -157,7 +167,7 @@ class ObjectClient:
             # Also when the client's process dies.
             unfinished.end(number)
         if isinstance(answer, m.ObjectGot):
-            size_bytes = size_of(answer.content)
+            size_bytes = sum_content_bytes(answer.content)
         self._sim.emit(Operation(self.name, self.load, op, bucket, size_bytes, start_ns, ""))
         return answer
 
@@ -182,10 +192,10 @@ class ObjectClient:
 
     # Objects
 
-    def new_content(self, size_bytes: int) -> Content:
+    def create_content(self, size_bytes: int) -> Content:
         """Return new, unique content of ``size_bytes`` bytes."""
         self._written += 1
-        return content_of(f"{self.name}#{self._written}", size_bytes)
+        return create_content(f"{self.name}#{self._written}", size_bytes)
 
     def put(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None = None, until_ns: int | None = None
@@ -194,7 +204,7 @@ class ObjectClient:
 
         ``until_ns``: the time at which the caller gives up, if that is before the client's own deadline.
         """
-        size_bytes, until_ns = size_of(content), self._config.end_ns(self._sim.now, until_ns)
+        size_bytes, until_ns = sum_content_bytes(content), self._config.end_ns(self._sim.now, until_ns)
         steps = (
             self.query(m.PutObject(bucket, key, content, conditions), until_ns)
             if size_bytes <= self._config.part
@@ -203,15 +213,18 @@ class ObjectClient:
         info: m.ObjectInfo = yield from self._run_operation("put", bucket, steps, size_bytes)
         return info
 
-    def etag_after_put(self, content: Content) -> str:
+    def predict_etag(self, content: Content) -> str:
         """Return the entity tag that :meth:`put` gives an object with this content. It depends on the part size."""
-        if size_of(content) <= self._config.part:
-            return etag_of(content)
-        return etag_of_parts([etag_of(part) for part in self._split(content)])
+        if sum_content_bytes(content) <= self._config.part:
+            return compute_etag(content)
+        return compute_multipart_etag([compute_etag(part) for part in self._split(content)])
 
     def _split(self, content: Content) -> Sequence[Content]:
         part_bytes = self._config.part
-        return [part_of(content, start, start + part_bytes) for start in range(0, size_of(content), part_bytes)]
+        return [
+            slice_content(content, start, start + part_bytes)
+            for start in range(0, sum_content_bytes(content), part_bytes)
+        ]
 
     def _put_parts(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None, until_ns: int | None
@@ -312,8 +325,10 @@ class ObjectClient:
                 return first
             try:
                 with _PartMeter(self._sim, self.load, "get") as count:
-                    count(size_of(first.content))
-                    others = yield from self._send_in_parallel(parts, until_ns, lambda got: count(size_of(got.content)))
+                    count(sum_content_bytes(first.content))
+                    others = yield from self._send_in_parallel(
+                        parts, until_ns, lambda got: count(sum_content_bytes(got.content))
+                    )
             except OssError as error:
                 if error.code not in (PRECONDITION_FAILED, NO_SUCH_KEY):
                     raise
@@ -321,7 +336,7 @@ class ObjectClient:
                 continue
             return m.ObjectGot(info, concatenate([first.content, *(got.content for got in others)]))
 
-    def head(
+    def head_object(
         self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """The metadata of an object, without its content."""
@@ -383,7 +398,7 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, replacing any existing part with the same number."""
         steps = self.query(m.UploadPart(bucket, key, upload, number, content))
-        part: m.PartInfo = yield from self._run_operation("upload-part", bucket, steps, size_of(content))
+        part: m.PartInfo = yield from self._run_operation("upload-part", bucket, steps, sum_content_bytes(content))
         return part
 
     def complete_upload(

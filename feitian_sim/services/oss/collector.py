@@ -14,16 +14,16 @@ from typing import Any
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRejected
-from feitian_sim.pangu.content.extents import Extent, total_bytes
+from feitian_sim.pangu.content.extents import Extent, sum_extent_bytes
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.content import Content, from_record
 from feitian_sim.services.oss.data_files import DataFiles
-from feitian_sim.services.oss.deleted_bytes import file_in
+from feitian_sim.services.oss.deleted_bytes import parse_note_file
 from feitian_sim.services.oss.facts import FileRewritten, LeftoverCollected
 from feitian_sim.services.oss.index import FILES, OBJECTS, UNFINISHED, Index
 from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
 from feitian_sim.services.oss.names import RowKey
-from feitian_sim.services.oss.object_rows import ObjectRow, Piece, row_of
+from feitian_sim.services.oss.object_rows import ObjectRow, Piece, decode_object_row
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.uploads import Uploads
 
@@ -58,7 +58,7 @@ class Collector:
         self._preloaded = space.use.preloaded
         space.rewrite = self.rewrite
 
-    def work(self, first_ns: int) -> Steps:
+    def collect_periodically(self, first_ns: int) -> Steps:
         """Periodically finish the work of overdue intent log entries, starting after ``first_ns``."""
         yield self._sim.timeout(first_ns)
         while True:
@@ -77,7 +77,7 @@ class Collector:
         """Finish the work of one intent log entry; return False if it is too early to do so."""
         if what == upload:
             return (yield from self._uploads.collect(key, upload))
-        if file_in(what):
+        if parse_note_file(what):
             return (yield from self._count_again(what))
         if key == NO_OBJECT:
             yield from self._finish_shared(what)
@@ -93,10 +93,10 @@ class Collector:
         The upload is checked first, because on completion the object takes over the parts before the upload is removed.
         """
         if upload:
-            parts = yield from self._uploads.pieces(key, upload)
+            parts = yield from self._uploads.list_pieces(key, upload)
             if any(piece.file == path for piece in parts):
                 return True
-        found = yield from self._index.object(key)
+        found = yield from self._index.read_object_row(key)
         return any(piece.file == path for piece in found.pieces)
 
     # Shared files
@@ -106,7 +106,7 @@ class Collector:
 
         Return False if the file is not full yet or is being compacted.
         """
-        path = file_in(note)
+        path = parse_note_file(note)
         row: Any = yield from self._index.tables.get(FILES, (path,))
         if row is not None and not (row["size"] and (yield from self._intents.claim(path))):
             # It is not full yet, or is just being rewritten.
@@ -120,7 +120,7 @@ class Collector:
         """Recover a shared file: a server died before closing it, or while rewriting it."""
         yield from self._intents.write(path, NO_OBJECT)
         try:
-            if self._preloaded.file_size_bytes(path):
+            if self._preloaded.get_file_size_bytes(path):
                 # It never had a writer, but it may have been deleted.
                 yield from self._pangu.stat(path)
             else:
@@ -143,8 +143,8 @@ class Collector:
     def _rewrite(self, path: str) -> Steps:
         row: Any = yield from self._index.tables.get(FILES, (path,))
         records = yield from self._read(path)
-        living = yield from self._live_records(path, records)
-        size_bytes, live_bytes = total_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
+        living = yield from self._list_live_records(path, records)
+        size_bytes, live_bytes = sum_extent_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
         if row is not None and live_bytes >= self._config.rewrite_threshold * size_bytes > 0:
             # Less was deleted than was counted, or the count was lost with its server.
             yield from self._space.correct(path, size_bytes, size_bytes - live_bytes - row["deleted"])
@@ -154,7 +154,7 @@ class Collector:
             yield self._sim.all_of(
                 [self._intents.run(self._move(*record)) for record in living[first : first + _AT_ONCE]]
             )
-        if (yield from self._live_records(path, records)):
+        if (yield from self._list_live_records(path, records)):
             # Some could not be moved. The note is still there: another server tries again.
             return
         yield from self._space.forget_shared(path)
@@ -162,13 +162,13 @@ class Collector:
 
     def _read(self, path: str) -> Generator[Any, Any, Sequence[Extent]]:
         """Read all records of a shared file."""
-        if self._preloaded.file_size_bytes(path):
+        if self._preloaded.get_file_size_bytes(path):
             yield from self._pangu.read_file(path)
-            return self._preloaded.records(path)
+            return self._preloaded.build_records(path)
         records: Sequence[Extent] = yield from self._pangu.read_records(path)
         return records
 
-    def _live_records(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[LiveRecord]]:
+    def _list_live_records(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[LiveRecord]]:
         """Return the live records of a shared file: those that objects still reference."""
         reported: dict[int, tuple[Content, RowKey]] = {}
         offset_bytes = 0
@@ -176,15 +176,15 @@ class Collector:
             content, (first, rest) = from_record(record.value)
             reported[offset_bytes] = content, (first, rest)
             offset_bytes += record.length_bytes
-        found: list[LiveRecord] = []
+        live_records: list[LiveRecord] = []
         keys = list(dict.fromkeys(key for _, key in reported.values()))
         for at in range(0, len(keys), _AT_ONCE):
             batch = keys[at : at + _AT_ONCE]
             rows = yield from self._index.tables.get_batch(OBJECTS, batch)
             for key, row in zip(batch, rows, strict=True):
-                pieces = [piece for piece in row_of(row).pieces if piece.file == path]
-                found += [(key, piece, reported[piece.offset_bytes][0]) for piece in pieces]
-        return found
+                pieces = [piece for piece in decode_object_row(row).pieces if piece.file == path]
+                live_records += [(key, piece, reported[piece.offset_bytes][0]) for piece in pieces]
+        return live_records
 
     def _move(self, key: RowKey, piece: Piece, content: Content) -> Steps:
         """Copy a live object extent out of a file being compacted, and point the index to the new location."""

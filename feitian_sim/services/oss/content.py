@@ -30,12 +30,12 @@ class Run:
 Content = tuple[Run, ...]
 
 
-def content_of(source: str, size_bytes: int) -> Content:
+def create_content(source: str, size_bytes: int) -> Content:
     """Return symbolic object content made of the first ``size_bytes`` bytes of the named data source."""
     return (Run(source, 0, size_bytes),) if size_bytes else ()
 
 
-def size_of(content: Content) -> int:
+def sum_content_bytes(content: Content) -> int:
     """Size of a content in bytes."""
     return sum([run.size_bytes for run in content])
 
@@ -53,23 +53,23 @@ def concatenate(contents: Iterable[Content]) -> Content:
     return tuple(runs)
 
 
-def part_of(content: Content, start_bytes: int, end_bytes: int) -> Content:
+def slice_content(content: Content, start_bytes: int, end_bytes: int) -> Content:
     """Slice of a content, from ``start_bytes`` up to ``end_bytes``."""
-    found, at = [], 0
+    runs, at = [], 0
     for run in content:
         start, end = max(start_bytes, at), min(end_bytes, at + run.size_bytes)
         if start < end:
-            found.append(Run(run.source, run.start_bytes + start - at, end - start))
+            runs.append(Run(run.source, run.start_bytes + start - at, end - start))
         at += run.size_bytes
-    return tuple(found)
+    return tuple(runs)
 
 
-def etag_of(content: Content) -> str:
+def compute_etag(content: Content) -> str:
     """The entity tag of an object that was written in one request. It represents the MD5 of its bytes."""
     return _hash("".join([f"{run.source}\x1f{run.start_bytes}\x1f{run.size_bytes}\x1e" for run in content]))
 
 
-def etag_of_parts(etags: Sequence[str]) -> str:
+def compute_multipart_etag(etags: Sequence[str]) -> str:
     """Return the entity tag of a multipart object: a hash of the parts' tags, followed by the part count."""
     return f"{_hash(''.join(etags))}-{len(etags)}"
 
@@ -83,12 +83,12 @@ def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) 
 
     ``note``: extra fields stored in each record.
     """
-    size_bytes = size_of(content)
+    size_bytes = sum_content_bytes(content)
     records = []
     for start in range(0, size_bytes, block_bytes):
-        block = part_of(content, start, min(size_bytes, start + block_bytes))
+        block = slice_content(content, start, min(size_bytes, start + block_bytes))
         runs = [(run.source, run.start_bytes, run.size_bytes) for run in block]
-        records.append((size_of(block), msgpack.packb([runs, *note])))
+        records.append((sum_content_bytes(block), msgpack.packb([runs, *note])))
     return records
 
 

@@ -19,7 +19,15 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import Content, Run, concatenate, from_record, part_of, size_of, to_records
+from feitian_sim.services.oss.content import (
+    Content,
+    Run,
+    concatenate,
+    from_record,
+    slice_content,
+    sum_content_bytes,
+    to_records,
+)
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.names import RowKey
@@ -27,7 +35,7 @@ from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.oss.space import Space
 
 
-def path_prefix(kind: str, server: str) -> str:
+def format_path_prefix(kind: str, server: str) -> str:
     """Return how the paths of a server's files start. ``kind``: ``objects`` or ``shared``."""
     return f"/oss/{kind}/{server}."
 
@@ -89,9 +97,9 @@ class DataFiles:
         # Triggered when the creation of the next shared file has succeeded or failed.
         self._opening: CallEvent | None = None
 
-    def _new_path(self, kind: str) -> str:
+    def _allocate_path(self, kind: str) -> str:
         self._made += 1
-        return f"{path_prefix(kind, self._name)}{self._made}"
+        return f"{format_path_prefix(kind, self._name)}{self._made}"
 
     # Writing
 
@@ -102,12 +110,12 @@ class DataFiles:
 
         ``give_up_ns``: the caller's deadline. It ends the write of an unshared file, which the collector then deletes.
         """
-        size_bytes = size_of(content)
+        size_bytes = sum_content_bytes(content)
         if not size_bytes:
             return Written((), self._sim.now + 2 * self._timeout_ns)
         if size_bytes <= self._config.small and not upload:
             return (yield from self._append(content, key))
-        path, until_ns = self._new_path("objects"), self._sim.now + 2 * self._timeout_ns
+        path, until_ns = self._allocate_path("objects"), self._sim.now + 2 * self._timeout_ns
         yield from self._intents.write(path, key, upload)
         block_bytes = self._config.block
         yield from self._pangu.write_records(path, to_records(content, block_bytes), until_ns=give_up_ns)
@@ -121,7 +129,7 @@ class DataFiles:
         """Clone an object's data files for the object ``key`` with Pangu snapshots, copying only chunk references."""
         copied, until_ns = [], self._sim.now + 2 * self._timeout_ns
         for piece in pieces:
-            path = self._new_path("objects")
+            path = self._allocate_path("objects")
             yield from self._intents.write(path, key)
             yield from self._pangu.snapshot(piece.file, path)
             copied.append(replace(piece, file=path))
@@ -129,7 +137,7 @@ class DataFiles:
 
     def _append(self, content: Content, key: RowKey) -> Generator[Any, Any, Written]:
         shared = yield from self._open_shared()
-        size_bytes = size_of(content)
+        size_bytes = sum_content_bytes(content)
         shared.unsettled += 1
         shared.size_bytes += size_bytes
         if shared.size_bytes >= self._config.shared_file:
@@ -185,7 +193,7 @@ class DataFiles:
                 yield self._opening
                 continue
             self._opening = CallEvent(self._sim)
-            path, started_ns = self._new_path("shared"), self._sim.now
+            path, started_ns = self._allocate_path("shared"), self._sim.now
             try:
                 yield from self._space.start_shared(path)
                 writer = yield from self._pangu.create_log(path)
@@ -241,8 +249,10 @@ class DataFiles:
             if start >= end:
                 continue
             first = start - start % piece.block_bytes
-            content = part_of((yield from self._read_blocks(piece, first, end, until_ns)), start - first, end - first)
-            if size_of(content) != end - start:
+            content = slice_content(
+                (yield from self._read_blocks(piece, first, end, until_ns)), start - first, end - first
+            )
+            if sum_content_bytes(content) != end - start:
                 raise OssError(INTERNAL_ERROR, f"{piece.file} is missing bytes of an object")
             found.append(content)
         return concatenate(found)

@@ -41,7 +41,7 @@ def note_of(file: str, stamp: str) -> str:
     return f"{file} {stamp}"
 
 
-def file_in(note: str) -> str:
+def parse_note_file(note: str) -> str:
     """Return the file path from a name built by :func:`note_of`; empty for any other intent log entry."""
     file, separator, _ = note.partition(" ")
     return file if separator else ""
@@ -73,7 +73,7 @@ class DeletedBytes:
         for file in dict.fromkeys([piece.file for piece in pieces if piece.shared]):
             count = self._counts.get(file)
             if count is None:
-                count = self._counts[file] = Count(note_of(file, self._index.new_stamp()), CallEvent(self._sim))
+                count = self._counts[file] = Count(note_of(file, self._index.allocate_stamp()), CallEvent(self._sim))
                 self._intents.run(self._note(file, count))
             count.users += 1
             expected.append(count)

@@ -28,8 +28,15 @@ from feitian_sim.kernel import MINUTE, Owner, Simulation, Steps, record
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
-from feitian_sim.services.oss.names import RowKey, check_bucket_name, check_object_name, path_of, row_key, skip_prefix
-from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, row_of
+from feitian_sim.services.oss.names import (
+    RowKey,
+    build_index_path,
+    check_bucket_name,
+    check_object_name,
+    skip_prefix,
+    split_row_key,
+)
+from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, decode_object_row
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
@@ -79,7 +86,7 @@ class Change:
     is_own: bool
 
 
-def bucket_of(name: str, row: Row, read_ns: int) -> Bucket:
+def decode_bucket(name: str, row: Row, read_ns: int) -> Bucket:
     """The bucket that a row describes."""
     versioning = cast("Versioning", row["versioning"])
     closed_until_ns = cast("int", row.get("closed_until", 0))
@@ -103,26 +110,28 @@ class Index:
         self._stamps = 0
         self._conflicts = ConflictQueues(sim)
 
-    def new_stamp(self) -> str:
+    def allocate_stamp(self) -> str:
         """A unique id for a write, an upload or a bucket."""
         self._stamps += 1
         return f"{self._name}.{self._stamps}"
 
     # Buckets
 
-    def bucket(self, name: str, *, fresh: bool = False, until_ns: int | None = None) -> Generator[Any, Any, Bucket]:
+    def resolve_bucket(
+        self, name: str, *, fresh: bool = False, until_ns: int | None = None
+    ) -> Generator[Any, Any, Bucket]:
         """Look up a bucket; raise :class:`OssError` if it does not exist. ``fresh``: bypass the cache."""
         known = self._buckets.get(name)
         if known is not None and not fresh and not self._is_expired(known, self._sim.now):
             return known
         check_bucket_name(name)
         read_ns = self._sim.now
-        row = yield from self.tables.until(until_ns).get(BUCKETS, (name,))
+        row = yield from self.tables.limit_to_deadline(until_ns).get(BUCKETS, (name,))
         self._buckets.pop(name, None)
         self._unanswered.discard(name)
         if row is None:
             raise OssError(NO_SUCH_BUCKET, f"there is no bucket {name}")
-        bucket = bucket_of(name, row, read_ns)
+        bucket = decode_bucket(name, row, read_ns)
         # A closed bucket may be deleted, and its name reused, at any moment.
         if read_ns >= bucket.closed_until_ns:
             self._buckets[name] = bucket
@@ -141,9 +150,9 @@ class Index:
             yield self._refreshes[name]
 
     def _refresh(self, name: str, wait_ns: int) -> Steps:
-        timer = self._owner.timer(wait_ns, self._mark_unanswered, name)
+        timer = self._owner.start_timer(wait_ns, self._mark_unanswered, name)
         try:
-            yield from self.bucket(name, fresh=True)
+            yield from self.resolve_bucket(name, fresh=True)
         except OssError:
             # The bucket was deleted, and its copy is gone.
             pass
@@ -156,26 +165,28 @@ class Index:
         self._unanswered.add(name)
         self._refreshes[name].arrived(None)
 
-    def bucket_to_write(self, name: str, key: str, request: str) -> Generator[Any, Any, Bucket]:
+    def resolve_bucket_for_write(self, name: str, key: str, request: str) -> Generator[Any, Any, Bucket]:
         """Look up a bucket for a request that writes the object ``key``.
 
         Raises :class:`OssError` if the bucket is being deleted, unless another attempt has applied the request.
         """
-        bucket = yield from self.bucket(name)
-        if self._sim.now < bucket.closed_until_ns and not (yield from self.was_done(key_in(bucket, key), request)):
+        bucket = yield from self.resolve_bucket(name)
+        if self._sim.now < bucket.closed_until_ns and not (
+            yield from self.was_done(build_object_key(bucket, key), request)
+        ):
             raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
         return bucket
 
-    def still_exists(self, bucket: Bucket) -> Generator[Any, Any, bool]:
+    def is_bucket_present(self, bucket: Bucket) -> Generator[Any, Any, bool]:
         """Whether the bucket still exists; it may have been deleted during a slow write."""
         while self._is_expired(bucket, self._sim.now):
             try:
-                found = yield from self.bucket(bucket.name)
+                current = yield from self.resolve_bucket(bucket.name)
             except OssError:
                 return False
-            if found.id != bucket.id:
+            if current.id != bucket.id:
                 return False
-            bucket = found
+            bucket = current
             if self._sim.now < bucket.closed_until_ns:
                 # The outcome of the deletion decides.
                 yield self._sim.timeout(self._remember_ns)
@@ -201,7 +212,7 @@ class Index:
 
     def is_empty(self, bucket: Bucket) -> Generator[Any, Any, bool]:
         """Whether a bucket has no objects, no versions of deleted ones, and no uploads."""
-        path = path_of(bucket.id, "")
+        path = build_index_path(bucket.id, "")
         for table in (OBJECTS, UPLOADS):
             rows = yield from self.tables.scan(table, (path,), (skip_prefix(path),), limit=1, columns=(STAMP,))
             if rows:
@@ -210,9 +221,9 @@ class Index:
 
     # Objects
 
-    def object(self, key: RowKey, until_ns: int | None = None) -> Generator[Any, Any, ObjectRow]:
+    def read_object_row(self, key: RowKey, until_ns: int | None = None) -> Generator[Any, Any, ObjectRow]:
         """Read an object's index row, which holds all its versions."""
-        return row_of((yield from self.tables.until(until_ns).get(OBJECTS, key)))
+        return decode_object_row((yield from self.tables.limit_to_deadline(until_ns).get(OBJECTS, key)))
 
     def find_object(
         self, bucket_name: str, name: str, version: str, until_ns: int
@@ -228,15 +239,15 @@ class Index:
             yield from self._wait_for_refresh(bucket_name, until_ns)
             bucket = self._buckets.get(bucket_name)
         if bucket is not None and self._is_expired(bucket, arrival_ns) and bucket_name in self._unanswered:
-            key = key_in(bucket, name)
-            row = yield from self.object(key, until_ns)
-            found = row.version(version) if version else row.current
+            key = build_object_key(bucket, name)
+            row = yield from self.read_object_row(key, until_ns)
+            found = row.find_version(version) if version else row.current
             if found is not None:
                 return key, row
         if bucket is None or self._is_expired(bucket, arrival_ns):
-            bucket = yield from self.bucket(bucket_name, until_ns=until_ns)
-        key = key_in(bucket, name)
-        return key, (yield from self.object(key, until_ns))
+            bucket = yield from self.resolve_bucket(bucket_name, until_ns=until_ns)
+        key = build_object_key(bucket, name)
+        return key, (yield from self.read_object_row(key, until_ns))
 
     def change(
         self,
@@ -264,7 +275,7 @@ class Index:
         request: str,
     ) -> Generator[Any, Any, Change | None]:
         """Make one attempt of :meth:`change`. Raises :class:`Conflict` if the row changes meanwhile."""
-        before = yield from self.object(key)
+        before = yield from self.read_object_row(key)
         rejection: OssError | None = None
         try:
             after = decide(before)
@@ -278,7 +289,7 @@ class Index:
                 raise rejection
             # Another server has done it, when the conditions still held.
             return Change(before, before, is_own=False)
-        after = replace(after, stamp=self.new_stamp())
+        after = replace(after, stamp=self.allocate_stamp())
         yield from prepare(before, after)
         try:
             is_done = yield from self._write(key, before, after, request)
@@ -289,7 +300,7 @@ class Index:
                 raise Conflict from None
             raise
         # If it was done before, that may have been this very write, whose answer was lost.
-        return Change(before, after, is_done or (yield from self.object(key)).stamp == after.stamp)
+        return Change(before, after, is_done or (yield from self.read_object_row(key)).stamp == after.stamp)
 
     def was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
         """Return whether a request's change was already applied; if not, prevent any server from applying it."""
@@ -315,7 +326,7 @@ class Index:
         return (yield from self.tables.write_once(OBJECTS, write, request or after.stamp))
 
 
-def key_in(bucket: Bucket, name: str) -> RowKey:
+def build_object_key(bucket: Bucket, name: str) -> RowKey:
     """Return the key of an object's index row. Raises :class:`OssError` if the object name is invalid."""
     check_object_name(name)
-    return row_key(path_of(bucket.id, name))
+    return split_row_key(build_index_path(bucket.id, name))

@@ -38,12 +38,12 @@ class IntentLog:
     def write(self, what: str, key: RowKey, upload: str = "", *, within_ns: int | None = None) -> Steps:
         """Write an intent entry for ``what``, such as a file or an upload, with the ``key`` of its object."""
         due_ns = self._sim.now + (within_ns or self._config.collect_after)
-        yield from self._tables.put(UNFINISHED, (what,), _row(key, upload, due_ns))
+        yield from self._tables.put(UNFINISHED, (what,), _build_row(key, upload, due_ns))
         self._due_ns[what] = due_ns
 
     def write_many(self, names: Sequence[str], key: RowKey) -> Steps:
         """Write intent entries for files that the index may be about to stop referencing."""
-        row = _row(key, "", self._sim.now + self._config.collect_after)
+        row = _build_row(key, "", self._sim.now + self._config.collect_after)
         writes = [RowWrite("put", (what,), row) for what in names]
         for first in range(0, len(writes), MAX_ROWS_WRITTEN):
             for code in (yield from self._tables.write_batch(UNFINISHED, writes[first : first + MAX_ROWS_WRITTEN])):
@@ -52,7 +52,7 @@ class IntentLog:
 
     def claim(self, what: str) -> Generator[Any, Any, bool]:
         """Write an intent entry for ``what`` unless one exists, and return whether it was written."""
-        row = _row(NO_OBJECT, "", self._sim.now + self._config.collect_after)
+        row = _build_row(NO_OBJECT, "", self._sim.now + self._config.collect_after)
         try:
             yield from self._tables.put(UNFINISHED, (what,), row, Condition(exists=False))
         except OtsError as error:
@@ -81,10 +81,10 @@ class IntentLog:
 
     def call_later(self, delay_ns: int, what: Callable[..., object], *args: Any) -> None:
         """Call ``what(*args)`` after ``delay_ns``, unless the process has died by then."""
-        self._owner.timer(delay_ns, what, *args)
+        self._owner.start_timer(delay_ns, what, *args)
 
 
-def _row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
+def _build_row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
     path, rest = key
     return {"path": path, "rest": rest, "upload": upload, "due": due_ns}
 

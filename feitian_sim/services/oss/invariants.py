@@ -136,7 +136,7 @@ class ObjectsAreServedAgain(AnsweredAgain):
     section = "oss"
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of OSS."""
     safety: list[Invariant] = [LinearizableObjects(), ObjectsKeepTheirFiles()]
     if context.core is None:

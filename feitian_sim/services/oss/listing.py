@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from feitian_sim.services.oss.messages import ObjectInfo, ObjectsListed
-from feitian_sim.services.oss.names import RowKey, name_in, row_key, skip_prefix
+from feitian_sim.services.oss.names import RowKey, name_in, skip_prefix, split_row_key
 from feitian_sim.services.oss.object_rows import Version
 
 #: Rows that are read at first where there may be folders.
@@ -19,11 +19,13 @@ _FEWEST_ROWS = 16
 class Page:
     """Builds one page of an object listing from index scans.
 
-    ``path_of``: maps an object name to its path in the index. ``maximum``: the maximum number of entries.
+    ``build_index_path``: maps an object name to its path in the index. ``maximum``: the maximum number of entries.
     """
 
-    def __init__(self, path_of: Callable[[str], bytes], prefix: str, delimiter: str, after: str, maximum: int) -> None:
-        self._path_of = path_of
+    def __init__(
+        self, build_index_path: Callable[[str], bytes], prefix: str, delimiter: str, after: str, maximum: int
+    ) -> None:
+        self._path_of = build_index_path
         self._prefix = prefix
         self._delimiter = delimiter
         self._maximum = maximum
@@ -33,15 +35,15 @@ class Page:
         self._last = ""
         self._is_cut = False
         self._at_once = _FEWEST_ROWS if delimiter else maximum + 1
-        first = path_of(prefix)
+        first = build_index_path(prefix)
         #: Where the scan continues.
         self.low: bytes = first
         #: Where it ends.
         self.high: bytes = skip_prefix(first)
         if after:
             # The last entry of the page before may have been a folder.
-            folder = self._folder_of(after)
-            self._advance(path_of(after), is_folder=folder == after)
+            folder = self._find_common_prefix(after)
+            self._advance(build_index_path(after), is_folder=folder == after)
 
     @property
     def is_full(self) -> bool:
@@ -70,18 +72,20 @@ class Page:
                 self._is_cut = True
                 return
             name = name_in(key)
-            folder = self._folder_of(name)
+            folder = self._find_common_prefix(name)
             if folder:
                 self._prefixes.append(folder)
             else:
-                self._objects += [info_of(name, version, is_latest=place == 0) for place, version in enumerate(shown)]
+                self._objects += [
+                    build_object_info(name, version, is_latest=place == 0) for place, version in enumerate(shown)
+                ]
             self._entries += 1
             self._last = folder or name
             self._advance(self._path_of(self._last), is_folder=bool(folder))
         if is_last:
             self.low = self.high
 
-    def _folder_of(self, name: str) -> str:
+    def _find_common_prefix(self, name: str) -> str:
         """Return the common prefix under which a name is grouped, or an empty string if it is listed directly."""
         if not self._delimiter or not name.startswith(self._prefix):
             return ""
@@ -96,7 +100,7 @@ class Page:
         return ObjectsListed(tuple(self._objects), tuple(self._prefixes), self._last if self._is_cut else "")
 
 
-def info_of(name: str, version: Version, *, is_latest: bool = True) -> ObjectInfo:
+def build_object_info(name: str, version: Version, *, is_latest: bool = True) -> ObjectInfo:
     """Convert a stored object version to the metadata that is returned to clients."""
     return ObjectInfo(
         name, version.etag, version.size_bytes, version.created_ns, version.id, is_latest, version.is_marker
@@ -105,5 +109,5 @@ def info_of(name: str, version: Version, *, is_latest: bool = True) -> ObjectInf
 
 def scan_key(path: bytes) -> tuple[bytes, ...]:
     """Convert an index path to a key for use as the bound of a table scan."""
-    first, rest = row_key(path)
+    first, rest = split_row_key(path)
     return (first, rest) if rest else (first,)

@@ -8,7 +8,7 @@ from feitian_sim.runtime.measured_run import MeasuredRun
 
 def _has_waiting_parts(run: MeasuredRun) -> bool:
     """Whether most of the response time is that of objects with more parts than may be in flight."""
-    operations = run.tables.settled("oss.operation")
+    operations = run.tables.select_after_warmup("oss.operation")
     if not operations:
         return False
     client = run.scenario.oss.client

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import record
-from feitian_sim.services.oss.content import Content, size_of
+from feitian_sim.services.oss.content import Content, sum_content_bytes
 from feitian_sim.services.oss.object_rows import Versioning
 
 #: Headers of a request or answer, and what a list has for each entry beside its name.
@@ -103,7 +103,7 @@ class PutObject:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _HEAD_BYTES + size_of(self.content)
+        return _HEAD_BYTES + sum_content_bytes(self.content)
 
 
 @record
@@ -158,7 +158,7 @@ class ObjectGot:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _HEAD_BYTES + size_of(self.content)
+        return _HEAD_BYTES + sum_content_bytes(self.content)
 
 
 @record
@@ -298,7 +298,7 @@ class UploadPart:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _HEAD_BYTES + size_of(self.content)
+        return _HEAD_BYTES + sum_content_bytes(self.content)
 
 
 @record
@@ -404,7 +404,7 @@ class Rejected:
     text: str
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of OSS; none for any other answer."""
     if isinstance(answer, ObjectsDeleted):
         return tuple(filter(None, answer.errors))

@@ -9,11 +9,11 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import among
-from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, ratio, rows
-from feitian_sim.kernel.measures.request_latency import find_loads, per_active_s
+from feitian_sim.kernel.measures.columns import is_among
+from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, compute_ratio, select_rows
+from feitian_sim.kernel.measures.request_latency import compute_per_active_s, find_loads
 from feitian_sim.runtime.load_requests import LoadRequests, measure_requests
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
     INTERNAL_ERROR,
@@ -48,18 +48,18 @@ _measured = partial(measure_requests, load_requests)
 
 
 def _count_regular_answers(requests: LoadRequests) -> int:
-    return int(np.sum(requests.where("error", lambda errors: among(errors, _ANSWERS))))
+    return int(np.sum(requests.mask_where("error", lambda errors: is_among(errors, _ANSWERS))))
 
 
 def _measure_bytes_per_s(op: str, requests: LoadRequests) -> float:
-    moved = rows(requests.facts, op=op, error="").get("size_bytes", ())
-    in_parts = requests.tables.settled("oss.progress", op=op).get("change_bytes", ())
+    moved = select_rows(requests.facts, op=op, error="").get("size_bytes", ())
+    in_parts = requests.tables.select_after_warmup("oss.progress", op=op).get("change_bytes", ())
     moved_bytes, tables = max(0.0, float(np.sum(moved) + np.sum(in_parts))), requests.tables
-    return per_active_s(tables, _OPERATION, moved_bytes, load_requests, find_loads(tables, _OPERATION, (op,)))
+    return compute_per_active_s(tables, _OPERATION, moved_bytes, load_requests, find_loads(tables, _OPERATION, (op,)))
 
 
 def _measure_latency(op: str, requests: LoadRequests) -> Durations | None:
-    return requests.latency(requests.with_op(op) & (requests.mask_successes() | ~requests.answered))
+    return requests.measure_latency(requests.with_op(op) & (requests.mask_successes() | ~requests.answered))
 
 
 def _measure_latency_by_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | None:
@@ -67,17 +67,17 @@ def _measure_latency_by_size(op: str, is_small: bool, requests: LoadRequests) ->
     served = (
         of_op
         & requests.mask_successes()
-        & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
+        & requests.mask_where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
     )
-    of_loads = among(requests.load, dict.fromkeys(requests.load[served]))
-    return requests.latency(served | (of_op & of_loads & (requests.failed | requests.mask_overdue())))
+    of_loads = is_among(requests.load, dict.fromkeys(requests.load[served]))
+    return requests.measure_latency(served | (of_op & of_loads & (requests.failed | requests.mask_overdue())))
 
 
-def _last_space(tables: Tables) -> Measured:
-    return ratio(tables.last(_SPACE, "stored_bytes") or 0.0, tables.last(_SPACE, "live_bytes") or 0.0)
+def _measure_final_space_ratio(tables: Tables) -> Measured:
+    return compute_ratio(tables.find_last(_SPACE, "stored_bytes") or 0.0, tables.find_last(_SPACE, "live_bytes") or 0.0)
 
 
-def _latency(op: str, what: str, *headline: str) -> Metric:
+def _build_latency_metric(op: str, what: str, *headline: str) -> Metric:
     return Metric(
         f"oss.{op}_latency_s",
         "s",
@@ -92,7 +92,7 @@ def _latency(op: str, what: str, *headline: str) -> Metric:
     )
 
 
-def _latency_by_size(op: str, size: str, sizes: str) -> Metric:
+def _build_size_latency_metric(op: str, size: str, sizes: str) -> Metric:
     return Metric(
         f"oss.{op}_{size}_latency_s",
         "s",
@@ -114,36 +114,36 @@ METRICS: tuple[Metric, ...] = (
         "oss.operations_failed_count) and did not hang until the end of the run: for over 1 s and ten times the "
         "median latency. A slow success counts as available, however long it took. "
         'Source: user-uptime, Hauer et al., "Meaningful Availability", NSDI 2020.',
-        _measured(LoadRequests.availability),
+        _measured(LoadRequests.measure_availability),
         label="OSS availability, ignoring slow successes",
         category="share",
         better="higher",
         headline=True,
     ),
-    _latency("get", "read of an object", "p99"),
-    _latency("put", "write of an object", "p99"),
+    _build_latency_metric("get", "read of an object", "p99"),
+    _build_latency_metric("put", "write of an object", "p99"),
     Metric(
         "oss.longest_pause_s",
         "s",
         "Longest time after the warm-up from a request until the next answer to any request of its load (oss.operation).",
-        _measured(LoadRequests.longest_pause_s),
+        _measured(LoadRequests.measure_longest_pause_s),
         label="longest time without a success in OSS",
         category="duration",
         better="lower",
     ),
-    _latency_by_size("put", "small", "up to"),
-    _latency_by_size("put", "large", "above"),
-    _latency_by_size("get", "small", "up to"),
-    _latency_by_size("get", "large", "above"),
-    _latency("delete", "deletion of an object"),
-    _latency("list", "page of a list"),
+    _build_size_latency_metric("put", "small", "up to"),
+    _build_size_latency_metric("put", "large", "above"),
+    _build_size_latency_metric("get", "small", "up to"),
+    _build_size_latency_metric("get", "large", "above"),
+    _build_latency_metric("delete", "deletion of an object"),
+    _build_latency_metric("list", "page of a list"),
     Metric(
         "oss.latency_s",
         "s",
         "Time from the start to the end of each request of a load after the warm-up, retries and parts included "
         "(oss.operation). One that had not ended counts with the time until the end of the run. One that failed or was "
         "dropped counts as open, and as at least as slow as the slowest that was answered.",
-        _measured(lambda requests: requests.latency(np.ones_like(requests.failed))),
+        _measured(lambda requests: requests.measure_latency(np.ones_like(requests.failed))),
         label="OSS request latency",
         category="duration",
         better="lower",
@@ -157,7 +157,9 @@ METRICS: tuple[Metric, ...] = (
         "Successful requests of loads, over the loads' active time after the warm-up (oss.operation). NoSuchKey and "
         "NotModified are successful answers.",
         _measured(
-            lambda requests: per_active_s(requests.tables, _OPERATION, _count_regular_answers(requests), load_requests)
+            lambda requests: compute_per_active_s(
+                requests.tables, _OPERATION, _count_regular_answers(requests), load_requests
+            )
         ),
         label="OSS request rate",
         category="rate",
@@ -207,10 +209,10 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Bytes in the files of the store over the bytes that belong to objects, at the end of the run (oss.space); "
         "without the replicas.",
-        _last_space,
+        _measure_final_space_ratio,
         label="OSS space amplification",
         category="level",
         better="lower",
     ),
-    *overload_metrics("oss", "OSS", _OPERATION, load_requests),
+    *create_overload_metrics("oss", "OSS", _OPERATION, load_requests),
 )

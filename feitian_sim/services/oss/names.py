@@ -39,12 +39,12 @@ def check_object_name(key: str) -> None:
         )
 
 
-def path_of(bucket_id: str, key: str) -> bytes:
+def build_index_path(bucket_id: str, key: str) -> bytes:
     """Return the index path (bucket id, ``/``, name) of an object or a name prefix."""
     return f"{bucket_id}/{key}".encode()
 
 
-def row_key(path: bytes) -> RowKey:
+def split_row_key(path: bytes) -> RowKey:
     """Split a path into the two key columns of the index."""
     return path[:_FIRST_COLUMN_BYTES], path[_FIRST_COLUMN_BYTES:]
 

@@ -78,7 +78,7 @@ class ObjectRow:
         """The newest version, unless the object is deleted."""
         return self.versions[0] if self.versions and not self.versions[0].is_marker else None
 
-    def version(self, version_id: str) -> Version | None:
+    def find_version(self, version_id: str) -> Version | None:
         """The version with this id."""
         return next((version for version in self.versions if version.id == version_id), None)
 
@@ -105,10 +105,12 @@ class ObjectRow:
     def move_piece(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
         """Return a copy of the row in which the byte range ``piece`` is replaced by the ranges ``to``."""
 
-        def pieces(version: Version) -> tuple[Piece, ...]:
+        def replace_pieces(version: Version) -> tuple[Piece, ...]:
             return tuple([new for old in version.pieces for new in (to if old == piece else (old,))])
 
-        return ObjectRow(tuple([replace(old_version, pieces=pieces(old_version)) for old_version in self.versions]))
+        return ObjectRow(
+            tuple([replace(old_version, pieces=replace_pieces(old_version)) for old_version in self.versions])
+        )
 
 
 def find_released_pieces(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
@@ -117,7 +119,7 @@ def find_released_pieces(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ..
     return tuple([piece for piece in before.pieces if piece not in kept])
 
 
-def row_of(row: Row | None) -> ObjectRow:
+def decode_object_row(row: Row | None) -> ObjectRow:
     """Decode an index row into the object's versions; a missing row gives no versions."""
     if row is None:
         return ObjectRow()
@@ -127,13 +129,13 @@ def row_of(row: Row | None) -> ObjectRow:
 
 def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tuple[str, ...]]:
     """Return the columns to set and to drop to turn ``before`` into the non-empty row ``after``."""
-    old, new = _cells(before), _cells(after)
+    old, new = _encode_cells(before), _encode_cells(after)
     return {name: cell for name, cell in new.items() if old.get(name) != cell}, tuple(
         [column for column in old if column not in new]
     )
 
 
-def _cells(state: ObjectRow) -> Mapping[str, Cell]:
+def _encode_cells(state: ObjectRow) -> Mapping[str, Cell]:
     if not state.versions:
         return {}
     newest, *older = state.versions
@@ -143,13 +145,13 @@ def _cells(state: ObjectRow) -> Mapping[str, Cell]:
 
 def encode_version(version: Version) -> bytes:
     """Serialize an object version for storage in an index column."""
-    pieces = [_fields(piece) for piece in version.pieces]
+    pieces = [_encode_piece(piece) for piece in version.pieces]
     fields = (version.id, version.created_ns, version.etag, version.size_bytes, pieces)
     packed: bytes = msgpack.packb((*fields, version.is_marker, version.origin, version.sequence))
     return packed
 
 
-def _fields(piece: Piece) -> tuple[object, ...]:
+def _encode_piece(piece: Piece) -> tuple[object, ...]:
     fields = (piece.file, piece.offset_bytes, piece.size_bytes, piece.block_bytes, piece.shared)
     return (*fields, piece.source) if piece.source else fields
 

@@ -19,7 +19,7 @@ from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_read, check_to_write
-from feitian_sim.services.oss.content import etag_of, size_of
+from feitian_sim.services.oss.content import compute_etag, sum_content_bytes
 from feitian_sim.services.oss.data_files import DataFiles, Written
 from feitian_sim.services.oss.errors import (
     INTERNAL_ERROR,
@@ -33,11 +33,19 @@ from feitian_sim.services.oss.errors import (
     OssError,
 )
 from feitian_sim.services.oss.facts import ObjectRead
-from feitian_sim.services.oss.index import OBJECTS, Bucket, Index, key_in
+from feitian_sim.services.oss.index import OBJECTS, Bucket, Index, build_object_key
 from feitian_sim.services.oss.intent_log import IntentLog
-from feitian_sim.services.oss.listing import Page, info_of, scan_key
-from feitian_sim.services.oss.names import RowKey, check_object_name, path_of
-from feitian_sim.services.oss.object_rows import CURRENT, NULL, ObjectRow, Piece, Version, decode_version, row_of
+from feitian_sim.services.oss.listing import Page, build_object_info, scan_key
+from feitian_sim.services.oss.names import RowKey, build_index_path, check_object_name
+from feitian_sim.services.oss.object_rows import (
+    CURRENT,
+    NULL,
+    ObjectRow,
+    Piece,
+    Version,
+    decode_object_row,
+    decode_version,
+)
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.rows import Row
 
@@ -60,16 +68,20 @@ class Objects:
     def put(self, requested: m.PutObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
-        key = key_in(bucket, requested.key)
+        bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
+        key = build_object_key(bucket, requested.key)
         written = yield from self._files.write(requested.content, key, give_up_ns=until_ns)
-        etag, size_bytes = etag_of(requested.content), size_of(requested.content)
-        new = self.new_version(bucket, requested.request, etag, size_bytes, written.pieces)
-        return info_of(requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions)))
+        etag, size_bytes = compute_etag(requested.content), sum_content_bytes(requested.content)
+        new = self.create_version(bucket, requested.request, etag, size_bytes, written.pieces)
+        return build_object_info(
+            requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions))
+        )
 
-    def new_version(self, bucket: Bucket, origin: str, etag: str, size_bytes: int, pieces: tuple[Piece, ...]) -> Version:
+    def create_version(
+        self, bucket: Bucket, origin: str, etag: str, size_bytes: int, pieces: tuple[Piece, ...]
+    ) -> Version:
         """Build a new object version with the current time. ``origin``: the request or upload that creates it."""
-        origin = origin or self._index.new_stamp()
+        origin = origin or self._index.allocate_stamp()
         version_id = origin if bucket.versioning == "Enabled" else NULL
         return Version(version_id, self._sim.now, etag, size_bytes, pieces, origin=origin)
 
@@ -94,7 +106,7 @@ class Objects:
 
         def commit() -> Generator[Any, Any, bool | None]:
             # Until its rollback, a server with an expired copy of a deleted bucket would serve the object.
-            if not (yield from self._index.still_exists(bucket)):
+            if not (yield from self._index.is_bucket_present(bucket)):
                 raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
             return (yield from self._space.change(key, decide, new.origin))
 
@@ -104,15 +116,15 @@ class Objects:
 
     def confirm(self, bucket: Bucket, key: RowKey, new: Version) -> Steps:
         """Roll a write back if its bucket was deleted meanwhile."""
-        if not (yield from self._index.still_exists(bucket)):
+        if not (yield from self._index.is_bucket_present(bucket)):
             yield from self._space.change(key, lambda found: found.without(new.origin))
             raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
 
     def copy(self, requested: m.CopyObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another one."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
-        key = key_in(bucket, requested.key)
+        bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
+        key = build_object_key(bucket, requested.key)
 
         def copy_data(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
             if any(piece.shared for piece in found.pieces):
@@ -132,32 +144,32 @@ class Objects:
             # An earlier attempt may have made the copy, before the source changed.
             if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
                 raise
-            made = (yield from self._index.object(key)).find_by_origin(requested.request)
-            made = made or self.new_version(bucket, requested.request, "", 0, ())
+            made = (yield from self._index.read_object_row(key)).find_by_origin(requested.request)
+            made = made or self.create_version(bucket, requested.request, "", 0, ())
             yield from self.confirm(bucket, key, made)
-            return info_of(requested.key, made)
-        new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
-        return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
+            return build_object_info(requested.key, made)
+        new = self.create_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
+        return build_object_info(requested.key, (yield from self.publish(bucket, key, written, new)))
 
     def _use_source(self, source: m.GetObject, use: Callable[[Version], Steps], until_ns: int) -> Steps:
         """Run ``use`` on the source of a copy. Unlike a GET, a copy never uses an expired bucket."""
-        bucket = yield from self._index.bucket(source.bucket, until_ns=until_ns)
-        key = key_in(bucket, source.key)
-        row = yield from self._index.object(key, until_ns)
+        bucket = yield from self._index.resolve_bucket(source.bucket, until_ns=until_ns)
+        key = build_object_key(bucket, source.key)
+        row = yield from self._index.read_object_row(key, until_ns)
         return (yield from self._use(source, key, row, use, until_ns))
 
     def delete(self, requested: m.DeleteObject) -> Generator[Any, Any, m.Done]:
         """Delete an object, or one version of it. A missing object is not an error."""
-        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
-        key = key_in(bucket, requested.key)
-        marker = replace(self.new_version(bucket, requested.request, "", 0, ()), is_marker=True)
+        bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
+        key = build_object_key(bucket, requested.key)
+        marker = replace(self.create_version(bucket, requested.request, "", 0, ()), is_marker=True)
 
         def decide(found: ObjectRow) -> ObjectRow:
             if found.find_by_origin(marker.origin) is not None:
                 return found
             check_to_write(requested.conditions, found.current)
             if requested.version:
-                version = found.version(requested.version)
+                version = found.find_version(requested.version)
                 return found if version is None else found.without(version.origin)
             if bucket.versioning:
                 return found.add_version(marker)
@@ -184,17 +196,17 @@ class Objects:
 
     # Reads
 
-    def head(self, requested: m.HeadObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
+    def head_object(self, requested: m.HeadObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Read the metadata of an object."""
-        _, found = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
-        return info_of(requested.key, _select_version(found, requested))
+        _, stored = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
+        return build_object_info(requested.key, _select_version(stored, requested))
 
     def get(self, requested: m.GetObject, until_ns: int) -> Generator[Any, Any, m.ObjectGot]:
         """Read an object, or a part of it."""
 
         def read(found: Version) -> Generator[Any, Any, m.ObjectGot]:
-            content = yield from self._files.read(found.pieces, *_range(requested, found.size_bytes), until_ns)
-            return m.ObjectGot(info_of(requested.key, found), content)
+            content = yield from self._files.read(found.pieces, *_resolve_range(requested, found.size_bytes), until_ns)
+            return m.ObjectGot(build_object_info(requested.key, found), content)
 
         key, row = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
         got: m.ObjectGot = yield from self._use(requested, key, row, read, until_ns)
@@ -214,7 +226,7 @@ class Objects:
             else:
                 self._sim.trace(ObjectRead, requested.bucket, requested.key, True)
                 return used
-            before, found = found, (yield from self._index.object(key, until_ns))
+            before, found = found, (yield from self._index.read_object_row(key, until_ns))
             if found.stamp == before.stamp:
                 self._sim.trace(ObjectRead, requested.bucket, requested.key, False)
                 raise OssError(INTERNAL_ERROR, f"a file of {requested.key} is gone")
@@ -233,7 +245,7 @@ class Objects:
 
     def list_versions(self, requested: m.ListVersions, until_ns: int) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects with all their versions."""
-        return (yield from self._read_page(requested, "", (), lambda row: row_of(row).versions, until_ns))
+        return (yield from self._read_page(requested, "", (), lambda row: decode_object_row(row).versions, until_ns))
 
     def _read_page(
         self,
@@ -244,11 +256,11 @@ class Objects:
         until_ns: int,
     ) -> Generator[Any, Any, m.ObjectsListed]:
         check_page_size(requested.maximum)
-        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
-        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.maximum)
+        bucket = yield from self._index.resolve_bucket(requested.bucket, until_ns=until_ns)
+        page = Page(partial(build_index_path, bucket.id), requested.prefix, delimiter, requested.after, requested.maximum)
         while not page.is_full:
             wanted = page.wanted
-            rows: Any = yield from self._index.tables.until(until_ns).scan(
+            rows: Any = yield from self._index.tables.limit_to_deadline(until_ns).scan(
                 OBJECTS, scan_key(page.low), scan_key(page.high), limit=wanted, columns=columns
             )
             page.add(((key, shown(row)) for key, row in rows), is_last=len(rows) < wanted)
@@ -264,7 +276,7 @@ def check_page_size(maximum: int) -> None:
 def _select_version(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
     """Return the requested version. Raises :class:`OssError` if it is missing or a precondition fails."""
     if requested.version:
-        version = found.version(requested.version)
+        version = found.find_version(requested.version)
         if version is None:
             raise OssError(NO_SUCH_VERSION, f"{requested.key} has no version {requested.version}")
         if version.is_marker:
@@ -277,7 +289,7 @@ def _select_version(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> 
     return version
 
 
-def _range(requested: m.GetObject, size_bytes: int) -> tuple[int, int]:
+def _resolve_range(requested: m.GetObject, size_bytes: int) -> tuple[int, int]:
     """Start and end of the requested range."""
     start_bytes = requested.start_bytes if requested.start_bytes >= 0 else max(0, size_bytes + requested.start_bytes)
     end_bytes = size_bytes if requested.end_bytes is None else min(requested.end_bytes, size_bytes)

@@ -18,9 +18,9 @@ import numpy.typing as npt
 
 from feitian_sim.pangu.content.extents import DATASET, Extent
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import Content, Run, concatenate, etag_of, etag_of_parts, to_records
+from feitian_sim.services.oss.content import Content, Run, compute_etag, compute_multipart_etag, concatenate, to_records
 from feitian_sim.services.oss.index import BUCKETS, FILES, OBJECTS
-from feitian_sim.services.oss.names import RowKey, path_of, row_key
+from feitian_sim.services.oss.names import RowKey, build_index_path, split_row_key
 from feitian_sim.services.oss.object_rows import CURRENT, NULL, STAMP, Piece, Version, encode_version
 from feitian_sim.services.ots.keys import Key
 from feitian_sim.services.ots.partition.initial_rows import ComputedTable
@@ -88,45 +88,45 @@ class PreloadedObjects:
         file_sizes[ends - 1] = sizes - (parts - 1) * part_bytes
         return file_sizes
 
-    def tables(self) -> list[ComputedTable]:
+    def build_tables(self) -> list[ComputedTable]:
         """Return the index tables that have initial rows, with those rows computed on demand."""
         tables: tuple[tuple[str, int, Callable[[int], Key], Callable[[int], Row]], ...] = (
-            (BUCKETS, len(self.buckets), lambda number: (self.buckets[number].name,), _bucket_row),
-            (FILES, len(self._members), lambda number: (self._path(number),), self._file_row),
-            (OBJECTS, len(self._sizes), self._row_key, self._object_row),
+            (BUCKETS, len(self.buckets), lambda number: (self.buckets[number].name,), _build_bucket_row),
+            (FILES, len(self._members), lambda number: (self._path(number),), self._build_file_row),
+            (OBJECTS, len(self._sizes), self._build_row_key, self._build_object_row),
         )
         return [ComputedTable(name, count, key, row) for name, count, key, row in tables if count]
 
-    def content(self, bucket: str, key: str) -> Content | None:
+    def find_content(self, bucket: str, key: str) -> Content | None:
         """The content that an object has at time 0; None if there is no such object."""
         for first, candidate in zip(self._first_objects, self.buckets, strict=False):
             if candidate.name == bucket:
-                number = _position(key, len(candidate.sizes_bytes), candidate.key)
-                return None if number is None else concatenate(map(_content, self._pieces(first + number)))
+                number = _find_position(key, len(candidate.sizes_bytes), candidate.key)
+                return None if number is None else concatenate(map(_build_content, self._build_pieces(first + number)))
         return None
 
     def index_key(self, bucket: str, key: str) -> RowKey:
         """Return the key in the index of an object, existing or not, in one of the preloaded buckets."""
         number = bisect_left(self.buckets, bucket, key=lambda candidate: candidate.name)
-        return row_key(path_of(_bucket_id(number), key))
+        return split_row_key(build_index_path(_format_bucket_id(number), key))
 
-    def file_size_bytes(self, path: str) -> int:
+    def get_file_size_bytes(self, path: str) -> int:
         """The size of a preloaded file; 0 for any other file."""
-        file = _position(path, len(self.file_sizes_bytes), self._path)
+        file = _find_position(path, len(self.file_sizes_bytes), self._path)
         return 0 if file is None else int(self.file_sizes_bytes[file])
 
-    def records(self, path: str) -> list[Extent]:
+    def build_records(self, path: str) -> list[Extent]:
         """Return the records of a preloaded file of small objects, as a server would have appended them."""
-        file = _position(path, len(self._members), self._path)
+        file = _find_position(path, len(self._members), self._path)
         assert file is not None, f"{path} is a preloaded shared file"
         records = []
         for number in self._members[file].tolist():
-            (piece,) = self._pieces(number)
-            ((size_bytes, value),) = to_records(_content(piece), piece.size_bytes, self._row_key(number))
+            (piece,) = self._build_pieces(number)
+            ((size_bytes, value),) = to_records(_build_content(piece), piece.size_bytes, self._build_row_key(number))
             records.append(Extent(DATASET, number, 0, size_bytes, value))
         return records
 
-    def _pieces(self, number: int) -> tuple[Piece, ...]:
+    def _build_pieces(self, number: int) -> tuple[Piece, ...]:
         size_bytes, first = int(self._sizes[number]), int(self._files[number])
         if 0 < size_bytes <= self._max_small_bytes:
             path = self._path(first)
@@ -135,35 +135,37 @@ class PreloadedObjects:
         parts = [(self._path(file), int(self.file_sizes_bytes[file])) for file in files]
         return tuple([Piece(path, 0, part_bytes, self._config.block, False, path) for path, part_bytes in parts])
 
-    def _row_key(self, number: int) -> RowKey:
+    def _build_row_key(self, number: int) -> RowKey:
         bucket = bisect_right(self._first_objects, number) - 1
-        return row_key(path_of(_bucket_id(bucket), self.buckets[bucket].key(number - self._first_objects[bucket])))
+        return split_row_key(
+            build_index_path(_format_bucket_id(bucket), self.buckets[bucket].key(number - self._first_objects[bucket]))
+        )
 
-    def _object_row(self, number: int) -> Row:
-        pieces = self._pieces(number)
-        etags = [etag_of(_content(piece)) for piece in pieces] or [etag_of(())]
-        etag = etags[0] if len(etags) == 1 else etag_of_parts(etags)
+    def _build_object_row(self, number: int) -> Row:
+        pieces = self._build_pieces(number)
+        etags = [compute_etag(_build_content(piece)) for piece in pieces] or [compute_etag(())]
+        etag = etags[0] if len(etags) == 1 else compute_multipart_etag(etags)
         version = Version(NULL, 0, etag, int(self._sizes[number]), pieces, origin=_ORIGIN, sequence=1)
         return {STAMP: _ORIGIN, CURRENT: encode_version(version)}
 
-    def _file_row(self, number: int) -> Row:
+    def _build_file_row(self, number: int) -> Row:
         return {"size": int(self.file_sizes_bytes[number]), "deleted": 0}
 
 
-def _bucket_id(number: int) -> str:
+def _format_bucket_id(number: int) -> str:
     """Return a preloaded bucket's id. Ids sort like the numbers, which keeps all objects in index order."""
     return f"p{number:06}"
 
 
-def _bucket_row(number: int) -> Row:
-    return {"id": _bucket_id(number), "versioning": "", "created": 0}
+def _build_bucket_row(number: int) -> Row:
+    return {"id": _format_bucket_id(number), "versioning": "", "created": 0}
 
 
-def _content(piece: Piece) -> Content:
+def _build_content(piece: Piece) -> Content:
     return (Run(piece.source, piece.offset_bytes, piece.size_bytes),)
 
 
-def _position(name: str, count: int, name_at: Callable[[int], str]) -> int | None:
+def _find_position(name: str, count: int, name_at: Callable[[int], str]) -> int | None:
     """The position of a name among ``count`` ascending names; None if it is not among them."""
     position = bisect_left(range(count), name, key=name_at)
     return position if position < count and name_at(position) == name else None

@@ -19,7 +19,7 @@ from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.buckets import Buckets
 from feitian_sim.services.oss.collector import Collector
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import size_of
+from feitian_sim.services.oss.content import sum_content_bytes
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, SERVICE_UNAVAILABLE, OssError
 from feitian_sim.services.oss.index import Index
@@ -43,11 +43,11 @@ class Stores(Protocol):
         """Timeout of an operation on a table."""
         ...
 
-    def table_client(self, endpoint: Endpoint) -> TableClient:
+    def create_table_client(self, endpoint: Endpoint) -> TableClient:
         """Create an OTS client for the process that owns ``endpoint``."""
         ...
 
-    def pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
+    def create_pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
         """Create a Pangu client for the process that owns ``endpoint``."""
         ...
 
@@ -85,9 +85,9 @@ class OssServer:
         name = f"{self._number}.{self._incarnation}"
         endpoint = self.process.endpoint
         self._admit = make_admission(endpoint, config.admission, _reject, "oss_server")(self._serve)
-        pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
-        background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
-        index = Index(sim, owner, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
+        pangu = self._stores.create_pangu_client(endpoint, f"oss-{name}", "online")
+        background = self._stores.create_pangu_client(endpoint, f"oss-{name}-background", "background")
+        index = Index(sim, owner, self._stores.create_table_client(endpoint), name, config.bucket_cache_ttl)
         intents = IntentLog(sim, owner, index, config.space)
         space = Space(sim, index, intents, pangu, config.space, self._use)
         files = DataFiles(sim, pangu, intents, space, config, name, self._stores.table_timeout_ns)
@@ -120,7 +120,7 @@ class OssServer:
         self._timed: dict[type, Callable[[Any, int], Steps]] = {
             m.PutObject: objects.put,
             m.GetObject: objects.get,
-            m.HeadObject: objects.head,
+            m.HeadObject: objects.head_object,
             m.CopyObject: objects.copy,
             m.ListObjects: objects.list,
             m.ListVersions: objects.list_versions,
@@ -128,11 +128,11 @@ class OssServer:
         }
         # Stagger the servers' garbage collection.
         every_ns = config.space.collect_every
-        owner.process(collector.work(every_ns * (self._number + 1) // config.servers))
+        owner.process(collector.collect_periodically(every_ns * (self._number + 1) // config.servers))
 
     def _serve(self, call: IncomingCall) -> None:
         content = getattr(call.message, "content", ())
-        digest_ns = size_of(content) * 8 * SECOND // self._config.digest_rate
+        digest_ns = sum_content_bytes(content) * 8 * SECOND // self._config.digest_rate
         self._machine.cpu.submit(self._config.request_cpu + digest_ns, self.process.owner, self._start_request, call)
 
     def _start_request(self, call: IncomingCall) -> None:

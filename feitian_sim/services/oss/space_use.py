@@ -32,7 +32,7 @@ class SpaceUse:
 
     def on_file_deleted(self, file: str) -> None:
         """Subtract a deleted file from the stored bytes."""
-        if preloaded_bytes := self.preloaded.file_size_bytes(file):
+        if preloaded_bytes := self.preloaded.get_file_size_bytes(file):
             # The entry stays, since two servers may both delete the file.
             self._stored_bytes -= self._files.get(file, preloaded_bytes)
             self._files[file] = 0

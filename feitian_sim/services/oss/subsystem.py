@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
-from feitian_sim.runtime.summary import time_without_success
+from feitian_sim.runtime.summary import show_time_without_success
 
 OSS = Subsystem(
     name="oss",
@@ -41,10 +41,10 @@ OSS = Subsystem(
     invalid_requests="feitian_sim.services.oss.loads.invalid_requests:OssTenant",
     preload="feitian_sim.services.oss.loads.preload:preload_options",
     error_codes="feitian_sim.services.oss.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
+    error_codes_in="feitian_sim.services.oss.messages:list_error_codes",
     requests="feitian_sim.services.oss.metrics:load_requests",
     title="OSS (object store)",
-    summary=(time_without_success("oss.longest_pause_s"),),
+    summary=(show_time_without_success("oss.longest_pause_s"),),
     build="feitian_sim.services.oss.wiring:OssCell",
-    invariants="feitian_sim.services.oss.invariants:invariants",
+    invariants="feitian_sim.services.oss.invariants:create_invariants",
 )

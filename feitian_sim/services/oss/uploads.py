@@ -19,7 +19,7 @@ from feitian_sim.kernel import Simulation, Steps, record
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_write
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import etag_of, etag_of_parts, size_of
+from feitian_sim.services.oss.content import compute_etag, compute_multipart_etag, sum_content_bytes
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.errors import (
     ENTITY_TOO_SMALL,
@@ -31,10 +31,10 @@ from feitian_sim.services.oss.errors import (
     OPERATION_ABORTED,
     OssError,
 )
-from feitian_sim.services.oss.index import UPLOADS, Bucket, Index, key_in
+from feitian_sim.services.oss.index import UPLOADS, Bucket, Index, build_object_key
 from feitian_sim.services.oss.intent_log import IntentLog
-from feitian_sim.services.oss.listing import info_of, scan_key
-from feitian_sim.services.oss.names import RowKey, check_object_name, name_in, path_of, skip_prefix
+from feitian_sim.services.oss.listing import build_object_info, scan_key
+from feitian_sim.services.oss.names import RowKey, build_index_path, check_object_name, name_in, skip_prefix
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, decode_version, encode_version
 from feitian_sim.services.oss.objects import Objects, check_page_size
 from feitian_sim.services.oss.space import Space
@@ -100,14 +100,14 @@ class Uploads:
     def initiate(self, requested: m.InitiateUpload) -> Generator[Any, Any, m.UploadInitiated]:
         """Start an upload."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
-        key, upload = key_in(bucket, requested.key), requested.request or self._index.new_stamp()
+        bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
+        key, upload = build_object_key(bucket, requested.key), requested.request or self._index.allocate_stamp()
         yield from self._intents.write(upload, key, upload, within_ns=self._config.space.abort_uploads_after)
         row: Row = {_INITIATED: self._sim.now, _STATE: ""}
         # An earlier try may have made it, and the client may have uploaded parts, or ended it, since.
         new = Upload(key, upload, "", 0, None, {})
         yield from self._write(new, row, Condition(exists=False), request=upload)
-        if not (yield from self._index.still_exists(bucket)):
+        if not (yield from self._index.is_bucket_present(bucket)):
             yield from self._remove(new, ())
             raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
         return m.UploadInitiated(upload)
@@ -116,12 +116,12 @@ class Uploads:
         """Upload a part, replacing any existing part with the same number."""
         if not 1 <= requested.number <= m.MAX_PARTS:
             raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MAX_PARTS}, not {requested.number}")
-        bucket = yield from self._index.bucket(requested.bucket)
-        key = key_in(bucket, requested.key)
+        bucket = yield from self._index.resolve_bucket(requested.bucket)
+        key = build_object_key(bucket, requested.key)
         # Check the upload before the bytes are written.
         yield from self._open(key, requested.upload)
         written = yield from self._files.write(requested.content, key, upload=requested.upload, give_up_ns=until_ns)
-        etag, size_bytes = etag_of(requested.content), size_of(requested.content)
+        etag, size_bytes = compute_etag(requested.content), sum_content_bytes(requested.content)
         part = Version("", self._sim.now, etag, size_bytes, written.pieces)
         yield from self._files.commit(written, lambda: self._add(key, requested, part))
         return m.PartInfo(requested.number, etag, size_bytes)
@@ -138,8 +138,10 @@ class Uploads:
             old = found.parts.get(number)
             replaced = old.pieces if old is not None else ()
             yield from self._space.expect(key, replaced)
-            as_read = Condition(equals=((_STATE, ""), (_column(number), None if old is None else encode_version(old))))
-            cells: Row = {_column(number): encode_version(part), _CHANGED: self._index.new_stamp()}
+            as_read = Condition(
+                equals=((_STATE, ""), (_format_part_column(number), None if old is None else encode_version(old)))
+            )
+            cells: Row = {_format_part_column(number): encode_version(part), _CHANGED: self._index.allocate_stamp()}
             write = RowWrite("update", (*key, upload), cells, condition=as_read)
             try:
                 is_own = yield from self._index.tables.write_once(UPLOADS, write, requested.request)
@@ -159,8 +161,8 @@ class Uploads:
             raise OssError(INVALID_ARGUMENT, "an object has one part at least")
         if any(later <= earlier for earlier, later in pairwise(numbers)):
             raise OssError(INVALID_PART_ORDER, "parts are named in the order of their numbers")
-        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
-        key = key_in(bucket, requested.key)
+        bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
+        key = build_object_key(bucket, requested.key)
         try:
             return (yield from self._complete(bucket, key, requested))
         except OssError as error:
@@ -168,11 +170,11 @@ class Uploads:
             if error.code == NO_SUCH_BUCKET or not (yield from self._index.was_done(key, requested.request)):
                 raise
         # An earlier attempt completed it, and the object has been replaced or deleted since. The client adds the size.
-        etag = etag_of_parts([etag for _, etag in requested.parts])
-        return info_of(requested.key, self._objects.new_version(bucket, requested.upload, etag, 0, ()))
+        etag = compute_multipart_etag([etag for _, etag in requested.parts])
+        return build_object_info(requested.key, self._objects.create_version(bucket, requested.upload, etag, 0, ()))
 
     def _complete(self, bucket: Bucket, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
-        stamp = self._index.new_stamp()
+        stamp = self._index.allocate_stamp()
         request = requested.request or stamp
         while True:
             upload = yield from self._find(key, requested.upload)
@@ -180,7 +182,7 @@ class Uploads:
                 # It may have been completed by a request whose answer was lost.
                 return (yield from self._reply_if_completed(key, requested))
             if upload.state == _ABORTING:
-                raise _no_upload(requested.upload)
+                raise _build_no_upload_error(requested.upload)
             new = self._assemble_version(self._select_parts(upload, requested), bucket, requested.upload)
             state = "\n".join([_COMPLETING + stamp, *dict.fromkeys([*upload.completions, request])])
             if (yield from self._write(upload, {_STATE: state, _SINCE: self._sim.now}, _as_read(upload))):
@@ -195,7 +197,7 @@ class Uploads:
         def check() -> Steps:
             # An object that was completed and replaced meanwhile has ended the upload, and its parts are gone.
             if (yield from self._find(key, requested.upload)) is None:
-                raise _no_upload(requested.upload)
+                raise _build_no_upload_error(requested.upload)
 
         try:
             is_new = yield from self._space.change(key, decide, request, check)
@@ -211,16 +213,16 @@ class Uploads:
             return (yield from self._reply_if_completed(key, requested))
         self._intents.run(self.end(key, new))
         yield from self._objects.confirm(bucket, key, new)
-        return info_of(requested.key, new)
+        return build_object_info(requested.key, new)
 
     def _reply_if_completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         """Build the reply to a completion request when another request completed the upload with the same parts."""
-        found = yield from self._index.object(key)
+        found = yield from self._index.read_object_row(key)
         version = found.find_by_origin(requested.upload)
-        if version is None or version.etag != etag_of_parts([etag for _, etag in requested.parts]):
-            raise _no_upload(requested.upload)
+        if version is None or version.etag != compute_multipart_etag([etag for _, etag in requested.parts]):
+            raise _build_no_upload_error(requested.upload)
         self._intents.run(self.end(key, version))
-        return info_of(requested.key, version)
+        return build_object_info(requested.key, version)
 
     def _select_parts(self, upload: Upload, requested: m.CompleteUpload) -> list[Version]:
         """Validate the parts named in a completion request, and return them."""
@@ -238,7 +240,9 @@ class Uploads:
     def _assemble_version(self, parts: Sequence[Version], bucket: Bucket, upload: str) -> Version:
         pieces = tuple([piece for part in parts for piece in part.pieces])
         size_bytes = sum([part.size_bytes for part in parts])
-        return self._objects.new_version(bucket, upload, etag_of_parts([part.etag for part in parts]), size_bytes, pieces)
+        return self._objects.create_version(
+            bucket, upload, compute_multipart_etag([part.etag for part in parts]), size_bytes, pieces
+        )
 
     def end(self, key: RowKey, version: Version) -> Steps:
         """Remove the completed upload that produced ``version``, if it still exists, and release unused parts."""
@@ -258,24 +262,24 @@ class Uploads:
     def _end_if_completed(self, upload: Upload) -> Generator[Any, Any, bool]:
         """Stop the completions of an upload. If one has written the object, end the upload and return True."""
         yield from self._fence(upload)
-        version = (yield from self._index.object(upload.key)).find_by_origin(upload.id)
+        version = (yield from self._index.read_object_row(upload.key)).find_by_origin(upload.id)
         if version is not None:
             yield from self.end(upload.key, version)
         return version is not None
 
     def abort(self, requested: m.AbortUpload) -> Generator[Any, Any, m.Done]:
         """Drop an upload and its parts, unless a completion has already written the object."""
-        bucket = yield from self._index.bucket(requested.bucket)
-        yield from self._drop(key_in(bucket, requested.key), requested.upload)
+        bucket = yield from self._index.resolve_bucket(requested.bucket)
+        yield from self._drop(build_object_key(bucket, requested.key), requested.upload)
         return m.Done()
 
     def _drop(self, key: RowKey, upload_id: str) -> Steps:
         while True:
             upload = yield from self._find(key, upload_id)
             if upload is None:
-                raise _no_upload(upload_id)
+                raise _build_no_upload_error(upload_id)
             if upload.completions and (yield from self._end_if_completed(upload)):
-                raise _no_upload(upload_id)
+                raise _build_no_upload_error(upload_id)
             if (yield from self._write(upload, {_STATE: _ABORTING}, _as_read(upload))):
                 break
         yield from self._remove(upload, upload.pieces)
@@ -304,23 +308,23 @@ class Uploads:
 
     def list_parts(self, requested: m.ListParts) -> Generator[Any, Any, m.PartsListed]:
         """List the parts of an upload."""
-        bucket = yield from self._index.bucket(requested.bucket)
-        upload = yield from self._open(key_in(bucket, requested.key), requested.upload)
+        bucket = yield from self._index.resolve_bucket(requested.bucket)
+        upload = yield from self._open(build_object_key(bucket, requested.key), requested.upload)
         parts = sorted(upload.parts.items())
         return m.PartsListed(tuple([m.PartInfo(number, part.etag, part.size_bytes) for number, part in parts]))
 
     def list(self, requested: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
         """List the uploads in progress."""
         check_page_size(requested.maximum)
-        bucket = yield from self._index.bucket(requested.bucket)
-        path = path_of(bucket.id, requested.prefix)
+        bucket = yield from self._index.resolve_bucket(requested.bucket)
+        path = build_index_path(bucket.id, requested.prefix)
         rows: Any = yield from self._index.tables.scan(
             UPLOADS, scan_key(path), scan_key(skip_prefix(path)), limit=requested.maximum, columns=(_INITIATED,)
         )
         uploads = [m.UploadInfo(name_in((path, rest)), upload, row[_INITIATED]) for (path, rest, upload), row in rows]
         return m.UploadsListed(tuple(uploads))
 
-    def pieces(self, key: RowKey, upload_id: str) -> Generator[Any, Any, tuple[Piece, ...]]:
+    def list_pieces(self, key: RowKey, upload_id: str) -> Generator[Any, Any, tuple[Piece, ...]]:
         """Return the storage locations of an upload's parts; empty if the upload has ended."""
         upload = yield from self._find(key, upload_id)
         return () if upload is None else upload.pieces
@@ -338,7 +342,7 @@ class Uploads:
         """Return an upload that still accepts parts. Raises :class:`OssError` if there is none."""
         upload = yield from self._find(key, upload_id)
         if upload is None or upload.state:
-            raise _no_upload(upload_id)
+            raise _build_no_upload_error(upload_id)
         return upload
 
     def _write(self, upload: Upload, cells: Row, condition: Condition, request: str = "") -> Generator[Any, Any, bool]:
@@ -358,9 +362,9 @@ def _as_read(upload: Upload) -> Condition:
     return Condition(equals=((_STATE, upload.state), (_CHANGED, upload.changed)))
 
 
-def _column(number: int) -> str:
+def _format_part_column(number: int) -> str:
     return f"{_PART}{number:05}"
 
 
-def _no_upload(upload_id: str) -> OssError:
+def _build_no_upload_error(upload_id: str) -> OssError:
     return OssError(NO_SUCH_UPLOAD, f"there is no upload {upload_id}")

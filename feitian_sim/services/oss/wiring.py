@@ -57,7 +57,7 @@ class OssCell:
         sim.final_probes.append(self._emit_errors)
         self._ready = Latch()
         #: Calls its callback as soon as OSS is ready to serve, that is, once its OTS tables exist.
-        self.when_ready = self._ready.when_open
+        self.when_ready = self._ready.call_when_open
         self._ots.when_ready(lambda: sim.process(self._create_tables()))
 
     def _build_server(self, machine: Machine, number: int) -> OssServer:
@@ -76,11 +76,11 @@ class OssCell:
 
     # What the servers use
 
-    def table_client(self, endpoint: Endpoint) -> TableClient:
+    def create_table_client(self, endpoint: Endpoint) -> TableClient:
         """See :class:`~.server.Stores`."""
         return self._ots.client(endpoint, internal=True)
 
-    def pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
+    def create_pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
         """See :class:`~.server.Stores`."""
         return self._pangu.client_of(endpoint.owner, endpoint.machine, name, traffic_class)
 
@@ -94,13 +94,13 @@ class OssCell:
         """
         self._clients += 1
         owner, port = self._sim.owner(f"oss.client.{name}"), _FIRST_CLIENT_PORT + self._clients
-        endpoint = self._kuafu.endpoint(owner, machine, port, credential or self._identities.user(name))
-        return ObjectClient(endpoint, self._names.resolver(machine), self.config.client, name=name, load=load)
+        endpoint = self._kuafu.open_endpoint(owner, machine, port, credential or self._identities.issue_for_user(name))
+        return ObjectClient(endpoint, self._names.prepare_resolver(machine), self.config.client, name=name, load=load)
 
     def _create_tables(self) -> Generator[Any, Any, None]:
         machine = self._setup_machine
         owner = self._sim.owner("oss.setup")
-        endpoint = self._kuafu.endpoint(owner, machine, _FIRST_CLIENT_PORT, self._identities.user("oss"))
+        endpoint = self._kuafu.open_endpoint(owner, machine, _FIRST_CLIENT_PORT, self._identities.issue_for_user("oss"))
         tables = self._ots.client(endpoint, internal=True)
         for name, key in TABLES.items():
             try:

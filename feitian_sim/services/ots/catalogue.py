@@ -22,13 +22,13 @@ _NUMBER, _KEY, _IS_DELETED = "number", "key", "deleted"
 DELETED: Row = {_IS_DELETED: 1}
 
 
-def entry_of(schema: TableSchema) -> Row:
+def encode_schema(schema: TableSchema) -> Row:
     """Return the catalogue row that describes a table."""
     columns = ",".join(f"{column}:{kind}" for column, kind in schema.key.items())
     return {_NUMBER: schema.number, _KEY: columns}
 
 
-def schema_in(name: str, entry: Row | None, *, deleted: bool = False) -> TableSchema | None:
+def decode_schema(name: str, entry: Row | None, *, deleted: bool = False) -> TableSchema | None:
     """Decode a table's schema from its catalogue row; return None if there is no such table.
 
     ``deleted``: return the schema only if the table is being deleted, rather than only if it is live.
@@ -37,17 +37,17 @@ def schema_in(name: str, entry: Row | None, *, deleted: bool = False) -> TableSc
         return None
     types = {str(kind): kind for kind in get_args(KeyType)}
     columns = (part.partition(":") for part in str(entry[_KEY]).split(","))
-    return TableSchema(name, {column: types[kind] for column, _, kind in columns}, _number(entry))
+    return TableSchema(name, {column: types[kind] for column, _, kind in columns}, _get_generation(entry))
 
 
-def names_in(entries: Iterable[tuple[str, Row]]) -> list[str]:
+def list_table_names(entries: Iterable[tuple[str, Row]]) -> list[str]:
     """The names of the tables that exist and are not being deleted."""
-    return [name for name, entry in entries if schema_in(name, entry) is not None]
+    return [name for name, entry in entries if decode_schema(name, entry) is not None]
 
 
-def next_number(entry: Row | None) -> int:
+def compute_next_generation(entry: Row | None) -> int:
     """Return a new table's generation number, given the existing catalogue row for its name, if any."""
-    return 0 if entry is None else _number(entry) + 1
+    return 0 if entry is None else _get_generation(entry) + 1
 
 
 def require_unchanged(entry: Row | None) -> Condition:
@@ -62,7 +62,7 @@ def build_tombstone(schema: TableSchema) -> Row:
     return {_NUMBER: schema.number}
 
 
-def _number(entry: Row) -> int:
+def _get_generation(entry: Row) -> int:
     number = entry[_NUMBER]
     assert isinstance(number, int), "the catalogue writes it"
     return number

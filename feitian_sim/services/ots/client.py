@@ -24,11 +24,11 @@ from feitian_sim.services.ots.catalogue import (
     CATALOGUE,
     DELETED,
     build_tombstone,
-    entry_of,
-    names_in,
-    next_number,
+    compute_next_generation,
+    decode_schema,
+    encode_schema,
+    list_table_names,
     require_unchanged,
-    schema_in,
 )
 from feitian_sim.services.ots.config import OtsClientConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, NOT_EXIST, QUOTA_EXHAUSTED, TABLE_NOT_READY, OtsError
@@ -56,7 +56,7 @@ class TableClient:
         self.rows = RowRequests(sim, service, instance, name, config)
         self._until_ns: int | None = None
 
-    def until(self, until_ns: int | None) -> TableClient:
+    def limit_to_deadline(self, until_ns: int | None) -> TableClient:
         """Return a view of this client whose operations end by the caller's deadline, the time ``until_ns``."""
         view = copy(self)
         view._until_ns = until_ns
@@ -139,17 +139,17 @@ class TableClient:
             raise self._record_error("create", name, error.code, error.text) from None
         entries = yield from self._read_catalogue()
         entry = entries.get(name)
-        if schema_in(name, entry) is not None:
+        if decode_schema(name, entry) is not None:
             raise self._record_error("create", name, ALREADY_EXIST, f"table {name} exists already")
-        if schema_in(name, entry, deleted=True) is not None:
+        if decode_schema(name, entry, deleted=True) is not None:
             raise self._record_error("create", name, TABLE_NOT_READY, f"the old table {name} is still being deleted")
-        if len(names_in(entries.items())) >= MAX_TABLES:
+        if len(list_table_names(entries.items())) >= MAX_TABLES:
             raise self._record_error("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MAX_TABLES} tables")
         # A cached schema is that of an earlier table.
         self.rows.forget(name)
-        schema = TableSchema(name, wanted.key, next_number(entry))
+        schema = TableSchema(name, wanted.key, compute_next_generation(entry))
         code = yield from self._write(
-            CATALOGUE, RowWrite("put", (name,), entry_of(schema), condition=require_unchanged(entry))
+            CATALOGUE, RowWrite("put", (name,), encode_schema(schema), condition=require_unchanged(entry))
         )
         if code == CONDITION_FAILED:
             raise self._record_error("create", name, ALREADY_EXIST, f"another client has created table {name}")
@@ -158,11 +158,11 @@ class TableClient:
 
     def list_tables(self) -> Generator[Any, Any, list[str]]:
         """Return the names of all tables, sorted."""
-        return names_in((yield from self._read_catalogue()).items())
+        return list_table_names((yield from self._read_catalogue()).items())
 
     def describe_table(self, name: str) -> Generator[Any, Any, dict[str, KeyType]]:
         """Return a table's key columns in key order, as a mapping from column name to type."""
-        schema: TableSchema = yield from self._wait(self.rows.schema, name)
+        schema: TableSchema = yield from self._wait(self.rows.fetch_schema, name)
         return dict(schema.key)
 
     def delete_table(self, name: str) -> Steps:
@@ -172,10 +172,10 @@ class TableClient:
         fails.
         """
         (entry,) = yield from self._wait(self.rows.read, CATALOGUE, [(name,)])
-        schema = schema_in(name, entry)
+        schema = decode_schema(name, entry)
         if schema is None:
             # Perhaps it is being deleted by a client that has failed.
-            schema = schema_in(name, entry, deleted=True)
+            schema = decode_schema(name, entry, deleted=True)
         if schema is None:
             raise self._record_error("delete", name, NOT_EXIST, f"there is no table {name} in {self.instance}")
         mark = RowWrite("update", (name,), DELETED, condition=require_unchanged(entry))
@@ -184,7 +184,7 @@ class TableClient:
         # Wait until the cached schemas have expired, the reads of the schema have ended, and then the last requests.
         yield self._sim.timeout(max(self.config.catalogue, self.config.deadline) + self.config.deadline)
         count = yield from self._delete_rows(schema)
-        still = require_unchanged({**entry_of(schema), **DELETED})
+        still = require_unchanged({**encode_schema(schema), **DELETED})
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), build_tombstone(schema), condition=still))
         if code != CONDITION_FAILED:
             # Otherwise another client has deleted it at the same time.

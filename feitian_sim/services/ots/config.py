@@ -12,16 +12,16 @@ from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import OneOf, Threshold, Times
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import keep_defaults
-from feitian_sim.kuafu.client_policy import client_key
+from feitian_sim.kuafu.client_policy import create_client_field
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
-from feitian_sim.services.ots.keys import KeyType, table_prefix
+from feitian_sim.services.ots.keys import KeyType, encode_table_prefix
 from feitian_sim.services.ots.records import record_bytes
 from feitian_sim.services.ots.schema import MAX_TABLES, TableSchema
 from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
@@ -46,7 +46,7 @@ class TableConfig(StrictModel):
         default=10, ge=1, le=1024, description="Columns of each record (count); default 10. Source: YCSB's fieldcount."
     )
     field_size: Size = Field(
-        default=written("100B"), gt=0, description="Size of each field; default 100B. Source: YCSB's fieldlength."
+        default=mark_as_text("100B"), gt=0, description="Size of each field; default 100B. Source: YCSB's fieldlength."
     )
     partitions: int | None = Field(
         default=None,
@@ -72,14 +72,14 @@ class OtsClientConfig(ServiceClientConfig):
 
     is_checked_giving_up = True
 
-    deadline: Duration = client_key(
+    deadline: Duration = create_client_field(
         "deadline",
         "30s",
         "own assumption, above the time in which the partitions of a dead machine are served again",
         note="It includes the lookup of the schema and all pages of a scan; then the error is OTSTimeout.",
     )
     catalogue: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="Lifetime of a table's schema in a client that has read it in the catalogue, in time units; default "
         "30s. Source: own assumption. While the catalogue does not answer, the client continues with the expired schema. "
@@ -95,21 +95,21 @@ class OtsClientConfig(ServiceClientConfig):
         return min(self.attempt_timeout or half_ns, half_ns)
 
 
-def _default_resources() -> ResourceConfig:
-    return ResourceConfig(cpu=2, memory=written("4GiB"))
+def _build_default_resources() -> ResourceConfig:
+    return ResourceConfig(cpu=2, memory=mark_as_text("4GiB"))
 
 
 class OtsHotspotConfig(HotspotConfig):
     """When the partitions of a table are split, merged and moved."""
 
     split_above: Annotated[Frequency, Times(0.5, 2)] = Field(
-        default=written("4000/s"),
+        default=mark_as_text("4000/s"),
         gt=0,
         description="A partition with more requests is split; default 4000/s. Source: own assumption, about half of the "
         "8,850 writes/s that a worker does by cost.",
     )
     move_above: Annotated[Frequency, Times(0.5, 2)] = Field(
-        default=written("6000/s"),
+        default=mark_as_text("6000/s"),
         gt=0,
         description="A worker with more requests sheds a partition; default 6000/s. Source: own assumption, about two "
         "thirds of what a worker does by cost.",
@@ -139,8 +139,8 @@ class OtsConfig(StrictModel):
         default_factory=AdmissionConfig,
         description="Admission policy for the requests that wait for a worker's threads; rejections are OTSServerBusy.",
     )
-    resources: Annotated[ResourceConfig, keep_defaults(_default_resources)] = Field(
-        default_factory=_default_resources,
+    resources: Annotated[ResourceConfig, keep_defaults(_build_default_resources)] = Field(
+        default_factory=_build_default_resources,
         description="Resources of one worker; default {cpu: 2, memory: 4GiB}. Source: half of the cores of a "
         "tablet server's machine, Bigtable, OSDI 2006, sec. 7.",
     )
@@ -154,7 +154,7 @@ class OtsConfig(StrictModel):
         description="Maximum partitions to which splitting may lead (count); default 1000. Source: own assumption.",
     )
     split_bytes: Annotated[Size, Threshold("4kB", "64kB")] = Field(
-        default=written("10GiB"),
+        default=mark_as_text("10GiB"),
         gt=0,
         description="Size above which a partition is split; default 10GiB. Source: hbase.hregion.max.filesize of HBase.",
     )
@@ -182,7 +182,7 @@ class OtsConfig(StrictModel):
         return tables
 
     @model_validator(mode="after")
-    def _repeats_are_known(self) -> OtsConfig:
+    def _check_dedup_window(self) -> OtsConfig:
         if self.client.deadline > self.storage.dedup_window:
             raise ValueError(
                 "client.deadline must be at most storage.dedup_window: a write that is repeated later would be done twice"
@@ -198,7 +198,7 @@ class OtsConfig(StrictModel):
         """Return the number of initial partitions of a table: ``partitions``, or its default."""
         if table.partitions is not None:
             return table.partitions
-        size_bytes = table.records * record_bytes(table_prefix(table.name), table.fields, table.field_size)
+        size_bytes = table.records * record_bytes(encode_table_prefix(table.name), table.fields, table.field_size)
         per_worker = math.ceil(size_bytes / (self.workers * self.split_bytes))
         # The catalogue has one partition.
         room = self.max_partitions - 1 - sum(other.partitions or 0 for other in self.tables)
@@ -212,6 +212,6 @@ class OtsConfig(StrictModel):
         }
         return {"threads": self.thread_count, **partitions}
 
-    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+    def get_worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
-        return ("resources",), self.resources.amounts()
+        return ("resources",), self.resources.compute_amounts()

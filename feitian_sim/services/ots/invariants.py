@@ -30,7 +30,7 @@ class RowGroup(Deterministic):
 
     reads = frozenset({"get", "scan", "touch"})
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """Return the initial state, which has no rows."""
         return ()
 
@@ -124,7 +124,7 @@ class RowsAreServedAgain(AnsweredAgain):
     section = "ots"
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of OTS."""
     safety: list[Invariant] = [LinearizableRows()]
     if context.core is None:

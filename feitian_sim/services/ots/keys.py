@@ -29,12 +29,12 @@ _END = b"\0"
 _ESCAPED = b"\0\xff"
 
 
-def table_prefix(table: str, number: int = 0) -> bytes:
+def encode_table_prefix(table: str, number: int = 0) -> bytes:
     """Return the prefix of all keys of a table. The prefix for ``number + 1`` is their exclusive upper bound."""
     return table.encode() + _END + number.to_bytes(_NUMBER_BYTES)
 
 
-def table_of(key: bytes) -> str:
+def decode_table_name(key: bytes) -> str:
     """The name of a key's table."""
     return key[: key.index(0)].decode()
 
@@ -71,7 +71,7 @@ def decode_key(key: bytes) -> Key:
     return tuple(values)
 
 
-def first_column(key: bytes) -> bytes:
+def truncate_to_first_column(key: bytes) -> bytes:
     """Truncate a key after its first column, giving the table's smallest key with that first column.
 
     Rows with the same first column are always in the same partition, so partitions start at such keys.

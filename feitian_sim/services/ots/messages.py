@@ -13,7 +13,7 @@ from typing import Literal
 
 from feitian_sim.fuxi.service.messages import Answered
 from feitian_sim.kernel import record
-from feitian_sim.services.ots.permissions import table_resource
+from feitian_sim.services.ots.permissions import format_table_resource
 from feitian_sim.services.ots.rows import Cell, Row
 
 
@@ -61,7 +61,7 @@ class WriteRows:
 
     def resource(self, instance: str) -> str:
         """Return the resource name against which this request is authorized."""
-        return table_resource(instance, [write.key for write in self.writes])
+        return format_table_resource(instance, [write.key for write in self.writes])
 
 
 @record
@@ -85,7 +85,7 @@ class ReadRows:
 
     def resource(self, instance: str) -> str:
         """Return the resource name against which this request is authorized."""
-        return table_resource(instance, self.keys)
+        return format_table_resource(instance, self.keys)
 
 
 @record
@@ -112,7 +112,7 @@ class ScanRows:
 
     def resource(self, instance: str) -> str:
         """Return the resource name against which this request is authorized."""
-        return table_resource(instance, (self.low, self.high))
+        return format_table_resource(instance, (self.low, self.high))
 
 
 @record
@@ -130,7 +130,7 @@ ELSEWHERE = "OTSPartitionUnavailable"
 ERROR_CODES = (CONDITION_FAILED, ELSEWHERE)
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of OTS; none for any other answer."""
     body = answer.body if isinstance(answer, Answered) else None
     if isinstance(body, RowsRead):

@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-from feitian_sim.services.ots.keys import decode_key, table_of, table_prefix
+from feitian_sim.services.ots.keys import decode_key, decode_table_name, encode_table_prefix
 
 CELL = "ots://cell"
-_CATALOGUE = table_prefix("")
+_CATALOGUE = encode_table_prefix("")
 
 
-def table_resource(instance: str, keys: Sequence[bytes]) -> str:
+def format_table_resource(instance: str, keys: Sequence[bytes]) -> str:
     """Return the resource to authorize for a request on these keys, or on the range between two keys."""
     first = keys[0]
     if first.startswith(_CATALOGUE):
@@ -25,11 +25,11 @@ def table_resource(instance: str, keys: Sequence[bytes]) -> str:
     else:
         prefix = first[: first.index(0) + 1]
         if len(keys) == 1 or all(key.startswith(prefix) for key in keys):
-            return _resource(instance, prefix)
+            return _format_prefix_resource(instance, prefix)
     return f"{CELL}/{instance}/"
 
 
 @lru_cache(1 << 10)
-def _resource(instance: str, prefix: bytes) -> str:
+def _format_prefix_resource(instance: str, prefix: bytes) -> str:
     """Return the access-control resource name of the table with this key prefix."""
-    return f"{CELL}/{instance}/{table_of(prefix)}"
+    return f"{CELL}/{instance}/{decode_table_name(prefix)}"

@@ -17,7 +17,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.services.ots.keys import encode_key
-from feitian_sim.services.ots.rows import Blob, Row, row_bytes
+from feitian_sim.services.ots.rows import Blob, Row, compute_row_bytes
 
 _OFFSET, _PRIME = 0xCBF29CE484222325, 1099511628211
 _WORD = (1 << 64) - 1
@@ -28,7 +28,7 @@ _DIGITS = 19
 _FIRST_ORDERED = 9_999_999_999 * 1_000_000_000
 
 
-def fnv_hash(number: int) -> int:
+def compute_fnv_hash(number: int) -> int:
     """Return the absolute value of the signed 64-bit FNV-1a hash of a number's eight bytes."""
     value = _OFFSET
     data = number.to_bytes(8, "little").rstrip(b"\0")
@@ -41,29 +41,29 @@ def fnv_hash(number: int) -> int:
 
 def record_name(number: int) -> str:
     """The key of a record."""
-    return f"user{fnv_hash(number)}"
+    return f"user{compute_fnv_hash(number)}"
 
 
-def first_cell(name: str, size_bytes: int) -> Blob:
+def build_initial_cell(name: str, size_bytes: int) -> Blob:
     """Return the initial value for every field of a YCSB record, derived from the record's key."""
     return Blob(int(name[4:]).to_bytes(8), size_bytes)
 
 
 @lru_cache
-def field_names(count: int) -> tuple[str, ...]:
+def list_field_names(count: int) -> tuple[str, ...]:
     """The names of a record's fields."""
     return tuple([f"field{number}" for number in range(count)])
 
 
-def first_row(name: str, fields: int, field_bytes: int) -> Row:
+def build_initial_row(name: str, fields: int, field_bytes: int) -> Row:
     """Return the initial column values of a YCSB record."""
-    return dict.fromkeys(field_names(fields), first_cell(name, field_bytes))
+    return dict.fromkeys(list_field_names(fields), build_initial_cell(name, field_bytes))
 
 
 def record_bytes(prefix: bytes, fields: int, field_bytes: int) -> int:
     """Return the size in bytes of a record's row, assuming the longest possible key."""
     name = "user" + "9" * _DIGITS
-    return row_bytes(encode_key(prefix, (name,)), first_row(name, fields, field_bytes))
+    return compute_row_bytes(encode_key(prefix, (name,)), build_initial_row(name, fields, field_bytes))
 
 
 class Records:
@@ -83,7 +83,7 @@ class Records:
         """The key of the row at this position."""
         return b"%s%d%s" % (self._start, self._hashes[number], self._end)
 
-    def rows_before(self, key: bytes) -> int:
+    def count_rows_before(self, key: bytes) -> int:
         """Return the number of rows whose key sorts before ``key``."""
         digits = key[len(self._start) : -len(self._end)]
         if not digits.isdigit() or len(digits) > _DIGITS or key != self._start + digits + self._end:
@@ -94,9 +94,9 @@ class Records:
             place += 1
         return place
 
-    def row(self, number: int) -> Row:
+    def build_row(self, number: int) -> Row:
         """The cells of the row at this position."""
-        return first_row(f"user{self._hashes[number]}", self._fields, self._field_bytes)
+        return build_initial_row(f"user{self._hashes[number]}", self._fields, self._field_bytes)
 
 
 class RecordNames:
@@ -108,7 +108,7 @@ class RecordNames:
     __slots__ = ("_hashes", "_ordered")
 
     def __init__(self, count: int, *, hashed: bool, ordered: bool) -> None:
-        self._hashes = _hashes(count if hashed else 0).data
+        self._hashes = _compute_hashes(count if hashed else 0).data
         self._ordered = ordered
 
     def __getitem__(self, number: int) -> str:
@@ -117,7 +117,7 @@ class RecordNames:
             return f"user{hashes[number]}"
         return f"user{_FIRST_ORDERED + number}" if self._ordered else record_name(number)
 
-    def at(self, place: int) -> str:
+    def get_sorted_name(self, place: int) -> str:
         """Return the key at zero-based position ``place`` when the initial records are sorted by key."""
         return f"user{_list_hashes_by_key(len(self._hashes))[place]}" if len(self._hashes) else self[place]
 
@@ -125,7 +125,7 @@ class RecordNames:
 @lru_cache(4)
 def _list_hashes_by_key(count: int) -> npt.NDArray[np.uint64]:
     """The hashes of the first ``count`` records in the order of their keys."""
-    return _sort_as_text(_hashes(count))
+    return _sort_as_text(_compute_hashes(count))
 
 
 @lru_cache(4)
@@ -133,8 +133,8 @@ def _list_padded_hashes(count: int) -> memoryview:
     return _pad_with_zeros(_list_hashes_by_key(count)).data
 
 
-def _hashes(count: int) -> npt.NDArray[np.uint64]:
-    """Return :func:`fnv_hash` of each number from 0 to ``count - 1``."""
+def _compute_hashes(count: int) -> npt.NDArray[np.uint64]:
+    """Return :func:`compute_fnv_hash` of each number from 0 to ``count - 1``."""
     numbers = np.arange(count, dtype=np.uint64)
     values = np.full(count, _OFFSET, dtype=np.uint64)
     for shift in range(0, 64, 8):

@@ -15,8 +15,8 @@ from typing import Any, Literal, Protocol
 from feitian_sim.fuxi.service.client import CIRCUIT_OPEN
 from feitian_sim.fuxi.service.messages import BUSY, Answered
 from feitian_sim.kernel import Owner, Simulation, Timer, record
-from feitian_sim.runtime.service_error import denial_code
-from feitian_sim.services.ots.catalogue import CATALOGUE, schema_in
+from feitian_sim.runtime.service_error import choose_denial_code
+from feitian_sim.services.ots.catalogue import CATALOGUE, decode_schema
 from feitian_sim.services.ots.config import OtsClientConfig
 from feitian_sim.services.ots.errors import (
     NO_PERMISSION,
@@ -29,7 +29,7 @@ from feitian_sim.services.ots.errors import (
     OtsError,
 )
 from feitian_sim.services.ots.facts import RequestFailed
-from feitian_sim.services.ots.keys import Key, decode_key, encode_key, first_column
+from feitian_sim.services.ots.keys import Key, decode_key, encode_key, truncate_to_first_column
 from feitian_sim.services.ots.messages import (
     CONDITION_FAILED,
     ELSEWHERE,
@@ -238,7 +238,7 @@ class RowRequests:
 
     # Schemas
 
-    def schema(self, table: str, done: Done, until_ns: int | None = None) -> None:
+    def fetch_schema(self, table: str, done: Done, until_ns: int | None = None) -> None:
         """Look up a table's schema and call ``done(schema)``."""
         self._with_schema("describe", table, lambda schema, _: done(schema), done, until_ns)
 
@@ -278,7 +278,7 @@ class RowRequests:
             self._continue(operation, self._schemas[table][0])
             return
         left_ns = max(0, operation.until_ns - self._sim.now)
-        timer = self.service.owner.timer(left_ns, self._on_schema_timeout, table, operation)
+        timer = self.service.owner.start_timer(left_ns, self._on_schema_timeout, table, operation)
         if read is None:
             self._read_schema(table, _SchemaRead(self._sim.now, {operation: timer}))
         else:
@@ -290,7 +290,7 @@ class RowRequests:
             left_ns = next(iter(read.waiting)).until_ns - self._sim.now
             timeout_ns = self._config.compute_refresh_wait_ns(left_ns)
             self.service.owner.call_later(timeout_ns, self._continue_with_cached, table, read)
-        self._sim.starts(self._name_lookup(table), f"the schema of {table} is being read")
+        self._sim.note_condition_start(self._name_lookup(table), f"the schema of {table} is being read")
         ended = partial(self._read_ended, table)
         self._with_schema("read", CATALOGUE, _Lookup(self, [(table,)], (), ended).start, ended, None)
 
@@ -311,7 +311,7 @@ class RowRequests:
     def _on_schema_timeout(self, table: str, operation: _WaitingOperation) -> None:
         del self._reads[table].waiting[operation]
         self._sim.blame(self._name_lookup(table))
-        self._fail_waiting(table, operation, _error(None))
+        self._fail_waiting(table, operation, _build_error(None))
 
     def _fail_waiting(self, table: str, operation: _WaitingOperation, error: OtsError) -> None:
         if error.code == TIMEOUT:
@@ -323,7 +323,7 @@ class RowRequests:
         if isinstance(result, OtsError):
             self._read_failed(table, read, result)
             return
-        schema = schema_in(table, result[0])
+        schema = decode_schema(table, result[0])
         if schema is None:
             self.forget(table)
             self._read_failed(table, read, OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}"))
@@ -350,7 +350,7 @@ class RowRequests:
 
     # For operations in flight
 
-    def next_id(self) -> str:
+    def allocate_id(self) -> str:
         """A unique id for a write."""
         self._requests += 1
         return f"{self._name}.{self._requests}"
@@ -444,7 +444,7 @@ class _Reading(_Batch):
 
     def _take(self, positions: Sequence[int], reply: Answered | None) -> Sequence[int]:
         if reply is None or not reply.ok:
-            self._error = _error(reply)
+            self._error = _build_error(reply)
             return ()
         found: RowsRead = reply.body
         for position, row in zip(positions, found.rows, strict=True):
@@ -501,10 +501,10 @@ class _Writing(_Batch):
         if sum(sizes) > MAX_BYTES_WRITTEN:
             raise OtsError(PARAMETER_INVALID, f"a write has at most {MAX_BYTES_WRITTEN} bytes; found {sum(sizes)}")
         self._writes, self._sizes = tuple(writes), sizes
-        if self._together and len(dict.fromkeys(map(first_column, keys))) > 1:
+        if self._together and len(dict.fromkeys(map(truncate_to_first_column, keys))) > 1:
             raise OtsError(PARAMETER_INVALID, "rows that are written together must have the same first key column")
         # Rows keep the id when they are sent on to another partition: its parent may have written them.
-        self._id = self._request or self._requests.next_id()
+        self._id = self._request or self._requests.allocate_id()
         self._query_all(schema, keys, until_ns)
 
     def _on_answer(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
@@ -531,7 +531,7 @@ class _Writing(_Batch):
 
     def _take(self, positions: Sequence[int], reply: Answered | None) -> Sequence[int]:
         if reply is None or not reply.ok:
-            errors: Sequence[str] = (_error(reply).code,) * len(positions)
+            errors: Sequence[str] = (_build_error(reply).code,) * len(positions)
         else:
             written: RowsWritten = reply.body
             errors = written.errors
@@ -589,7 +589,7 @@ class _Scan:
 
     def _on_answer(self, reply: Answered | None, _: int) -> None:
         if reply is None or not reply.ok:
-            error = _error(reply)
+            error = _build_error(reply)
             self._requests.count_error("scan", self._schema.name, error.code)
             self._done(error)
             return
@@ -608,7 +608,7 @@ def _check_columns(columns: tuple[str, ...]) -> None:
         raise OtsError(PARAMETER_INVALID, f"a read names at most {MAX_COLUMNS_READ} columns; found {len(columns)}")
 
 
-def _error(reply: Answered | None) -> OtsError:
+def _build_error(reply: Answered | None) -> OtsError:
     """Return the error for a failed request: a timeout if there is no reply, overload, or permission denied."""
     if reply is None:
         return OtsError(TIMEOUT, "no worker has answered in time")
@@ -616,4 +616,4 @@ def _error(reply: Answered | None) -> OtsError:
         return OtsError(SERVER_BUSY, "the worker is overloaded")
     if reply == CIRCUIT_OPEN:
         return OtsError(SERVER_UNAVAILABLE, reply.body)
-    return OtsError(denial_code(reply.body, NO_PERMISSION), str(reply.body))
+    return OtsError(choose_denial_code(reply.body, NO_PERMISSION), str(reply.body))

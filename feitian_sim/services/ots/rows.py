@@ -26,7 +26,7 @@ CELL_BYTES = 8
 ROW_BYTES = 16
 
 
-def size_of(cell: Cell) -> int:
+def compute_cell_bytes(cell: Cell) -> int:
     """The size of a cell's value in bytes."""
     if isinstance(cell, Blob):
         return cell.size_bytes
@@ -35,7 +35,7 @@ def size_of(cell: Cell) -> int:
     return len(cell.encode()) if isinstance(cell, str) else len(cell)
 
 
-def row_bytes(key: bytes, row: Mapping[str, Cell | None]) -> int:
+def compute_row_bytes(key: bytes, row: Mapping[str, Cell | None]) -> int:
     """Return a row's stored size in bytes. A dropped column (value None) adds no value bytes."""
     size = ROW_BYTES + len(key) + CELL_BYTES * len(row)
     for name, cell in row.items():
@@ -43,5 +43,5 @@ def row_bytes(key: bytes, row: Mapping[str, Cell | None]) -> int:
         if type(cell) is Blob:
             size += cell.size_bytes
         elif cell is not None:
-            size += size_of(cell)
+            size += compute_cell_bytes(cell)
     return size

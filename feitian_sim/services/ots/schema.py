@@ -13,8 +13,8 @@ from typing import get_args
 
 from feitian_sim.kernel import KIB, MIB
 from feitian_sim.services.ots.errors import INVALID_KEY, PARAMETER_INVALID, OtsError
-from feitian_sim.services.ots.keys import KEY_TYPES, Key, KeyType, encode_key, table_prefix
-from feitian_sim.services.ots.rows import Row, row_bytes, size_of
+from feitian_sim.services.ots.keys import KEY_TYPES, Key, KeyType, encode_key, encode_table_prefix
+from feitian_sim.services.ots.rows import Row, compute_cell_bytes, compute_row_bytes
 
 MAX_TABLES = 64
 MAX_KEY_COLUMNS = 4
@@ -47,19 +47,19 @@ class TableSchema:
         self.name = name
         self.number = number
         #: The key prefix of its rows.
-        self.prefix = table_prefix(name, number)
+        self.prefix = encode_table_prefix(name, number)
         #: The first key after its rows.
-        self.end = table_prefix(name, number + 1)
+        self.end = encode_table_prefix(name, number + 1)
         self.key = dict(key)
         self._types = tuple(self.key.values())
         if name:
             check_name(name, "table")
         if not 1 <= len(self.key) <= MAX_KEY_COLUMNS:
-            raise _invalid(f"a key has 1 to {MAX_KEY_COLUMNS} columns; found {len(self.key)}")
+            raise _build_parameter_error(f"a key has 1 to {MAX_KEY_COLUMNS} columns; found {len(self.key)}")
         for column, kind in self.key.items():
             check_name(column, "column")
             if kind not in get_args(KeyType):
-                raise _invalid(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
+                raise _build_parameter_error(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
 
     def encode_key(self, values: Key, *, is_whole: bool = True) -> bytes:
         """Encode a row key, or a key prefix from the leading columns if ``is_whole`` is False.
@@ -73,16 +73,20 @@ class TableSchema:
                 raise OtsError(INVALID_KEY, f"{value!r} in a key of {self.name} must be {kind}")
             if isinstance(value, int):
                 if value not in _INTEGERS:
-                    raise _invalid(f"an integer has 64 bits; found {value}")
-            elif 4 * len(value) > MAX_KEY_COLUMN_BYTES and size_of(value) > MAX_KEY_COLUMN_BYTES:
-                raise _invalid(f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
+                    raise _build_parameter_error(f"an integer has 64 bits; found {value}")
+            elif 4 * len(value) > MAX_KEY_COLUMN_BYTES and compute_cell_bytes(value) > MAX_KEY_COLUMN_BYTES:
+                raise _build_parameter_error(
+                    f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {compute_cell_bytes(value)}"
+                )
         return encode_key(self.prefix, values)
 
 
 def check_name(name: str, what: str) -> None:
     """Raise :class:`OtsError` if ``name`` is not a valid table or column name."""
     if not isinstance(name, str) or not _is_name(name):
-        raise _invalid(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and starts with no digit")
+        raise _build_parameter_error(
+            f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and starts with no digit"
+        )
 
 
 @lru_cache(1 << 12)
@@ -93,22 +97,24 @@ def _is_name(name: str) -> bool:
 def check_and_measure_row(key: bytes, row: Row) -> int:
     """Validate a row to be written and return its size. Raises :class:`OtsError` if it violates a write limit."""
     if len(row) > MAX_CELLS:
-        raise _invalid(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
+        raise _build_parameter_error(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
     for name in row:
         check_name(name, "column")
-    size = row_bytes(key, row)
+    size = compute_row_bytes(key, row)
     if size > MAX_CELL_BYTES:
         for name, cell in row.items():
-            if size_of(cell) > MAX_CELL_BYTES:
-                raise _invalid(f"column {name} has at most {MAX_CELL_BYTES} bytes; found {size_of(cell)}")
+            if compute_cell_bytes(cell) > MAX_CELL_BYTES:
+                raise _build_parameter_error(
+                    f"column {name} has at most {MAX_CELL_BYTES} bytes; found {compute_cell_bytes(cell)}"
+                )
     return size
 
 
 def check_count(rows: Sequence[object], maximum: int) -> None:
     """Raises :class:`OtsError` for a batch of no rows, or of too many."""
     if not 1 <= len(rows) <= maximum:
-        raise _invalid(f"a batch has 1 to {maximum} rows; found {len(rows)}")
+        raise _build_parameter_error(f"a batch has 1 to {maximum} rows; found {len(rows)}")
 
 
-def _invalid(text: str) -> OtsError:
+def _build_parameter_error(text: str) -> OtsError:
     return OtsError(PARAMETER_INVALID, text)

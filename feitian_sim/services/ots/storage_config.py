@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
-from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Cost, OneOf, Threshold, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 
@@ -15,19 +15,19 @@ class StorageConfig(StrictModel):
     """Storage of partitions: memtables, sorted files, and how they are merged."""
 
     memtable: Annotated[Size, Threshold("2kB", "64kB"), Acts.CAPACITY] = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         gt=0,
         description="Size of the writes after which a partition writes its memtable to a sorted file, in size units; "
         "default 64MiB. Source: write_buffer_size of RocksDB.",
     )
     block: Annotated[Size, Threshold("256B", "16kB")] = Field(
-        default=written("64KiB"),
+        default=mark_as_text("64KiB"),
         gt=0,
         description="Size of a block of a sorted file, in size units: what is read for one row; default 64KiB. Source: "
         "Bigtable, OSDI 2006, sec. 4.",
     )
     file: Annotated[Size, Threshold("1kB", "64kB")] = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         gt=0,
         description="Size of the sorted files that a compaction writes, in size units; default 64MiB. Source: "
         "target_file_size_base of RocksDB.",
@@ -40,7 +40,7 @@ class StorageConfig(StrictModel):
         'default 10. Source: RocksDB wiki, "RocksDB Bloom Filter".',
     )
     cache: Annotated[Size, Threshold("1kB", "64kB"), Acts.CAPACITY] = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         ge=0,
         description="Size of a partition's block cache, in size units; default 64MiB. Source: own assumption: a "
         "worker of ten partitions with the 1 GB of a tablet server (Bigtable, sec. 7), less its memtables.",
@@ -56,7 +56,7 @@ class StorageConfig(StrictModel):
         "8}, or file.py:Class; default levelled. Source: the default of RocksDB.",
     )
     merge_rate: Annotated[Bandwidth, Times(0.01, 0.1), Acts.THROTTLE] = Field(
-        default=written("200MB/s"),
+        default=mark_as_text("200MB/s"),
         gt=0,
         description="Rate at which a core merges sorted files, in units of bandwidth; default 200MB/s. Source: own "
         "assumption, of the order that RocksDB's compactions reach without compression.",
@@ -74,7 +74,7 @@ class StorageConfig(StrictModel):
         "max_write_buffer_number of RocksDB.",
     )
     dedup_window: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("2m"),
+        default=mark_as_text("2m"),
         gt=0,
         description="Deduplication window: how long a partition remembers a write, so that a retry is not executed "
         "again, "
@@ -86,20 +86,20 @@ class CostConfig(StrictModel):
     """CPU time of requests at a worker, excluding network and file I/O. Defaults match a 2006 tablet server."""
 
     read: Annotated[Duration, Cost(), Basis.FITTED] = Field(
-        default=written("185us"),
+        default=mark_as_text("185us"),
         description="Cost of each row that is read by its key, in time units; default 185us. Source: Bigtable, OSDI "
         "2006, fig. 6: two cores read 10,811 rows/s from memory.",
     )
     write: Annotated[Duration, Cost(), Basis.FITTED] = Field(
-        default=written("226us"),
+        default=mark_as_text("226us"),
         description="Cost of each row that is written, in time units; default 226us. Source: as read: 8,850 rows/s.",
     )
     scan: Annotated[Duration, Cost(), Basis.FITTED] = Field(
-        default=written("130us"),
+        default=mark_as_text("130us"),
         description="Cost of each row that a scan returns, in time units; default 130us. Source: as read: 15,385 rows/s.",
     )
     block: Annotated[Duration, Cost()] = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Cost of each block that is not cached, in time units; default 0s. Source: to be fitted to a system "
         "that is measured, as 1.44ms for 64 KB to Bigtable, where 1,212 rows/s were read from files.",
     )

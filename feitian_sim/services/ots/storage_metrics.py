@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
-from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, compute_ratio, count, lasted, total
 from feitian_sim.runtime.limitations import diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits
@@ -15,9 +15,9 @@ from feitian_sim.services.ots.config import OtsConfig
 _FLUSH, _COMPACTION, _USE = "ots.flush", "ots.compaction", "ots.partition_use"
 
 
-def _amplification(tables: Tables) -> Measured:
-    flushed = tables.settled_total(_FLUSH, "size_bytes")
-    return ratio(flushed + tables.settled_total(_COMPACTION, "written_bytes"), flushed)
+def _measure_write_amplification(tables: Tables) -> Measured:
+    flushed = tables.sum_after_warmup(_FLUSH, "size_bytes")
+    return compute_ratio(flushed + tables.sum_after_warmup(_COMPACTION, "written_bytes"), flushed)
 
 
 def _sum_at_end(column: str) -> Callable[[Tables], Measured]:
@@ -49,7 +49,7 @@ METRICS: tuple[Metric, ...] = (
         "ots.write_amplification_ratio",
         "",
         "Bytes that compactions wrote after the warm-up for each byte from a memtable (ots.flush, ots.compaction).",
-        _amplification,
+        _measure_write_amplification,
         label="OTS write amplification",
         category="level",
         better="lower",
@@ -93,7 +93,7 @@ METRICS: tuple[Metric, ...] = (
 
 
 def _count_cached_blocks(run: MeasuredRun) -> int:
-    ots = run.config(OtsConfig)
+    ots = run.get_config(OtsConfig)
     return int(ots.storage.cache // ots.storage.block * max(map(ots.count_partitions, ots.tables), default=1))
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
-from feitian_sim.runtime.summary import time_without_success
+from feitian_sim.runtime.summary import show_time_without_success
 
 
 def _list_worker_keys(scenario: Any) -> Iterator[str]:
@@ -60,11 +60,11 @@ OTS = Subsystem(
     ),
     invalid_requests="feitian_sim.services.ots.loads.invalid_requests:OtsTenant",
     error_codes="feitian_sim.services.ots.messages:ERROR_CODES",
-    error_codes_in="feitian_sim.services.ots.messages:error_codes_in",
+    error_codes_in="feitian_sim.services.ots.messages:list_error_codes",
     periods="feitian_sim.services.ots.metrics:list_periods",
     requests="feitian_sim.services.ots.loads.metrics:load_requests",
     title="OTS (table store)",
-    summary=(time_without_success("ots.longest_pause_s"),),
+    summary=(show_time_without_success("ots.longest_pause_s"),),
     build="feitian_sim.services.ots.wiring:OtsCell",
-    invariants="feitian_sim.services.ots.invariants:invariants",
+    invariants="feitian_sim.services.ots.invariants:create_invariants",
 )

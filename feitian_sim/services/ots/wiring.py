@@ -24,9 +24,16 @@ from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
-from feitian_sim.services.ots.keys import Key, KeyType, decode_key, encode_key, first_column, table_prefix
+from feitian_sim.services.ots.keys import (
+    Key,
+    KeyType,
+    decode_key,
+    encode_key,
+    encode_table_prefix,
+    truncate_to_first_column,
+)
 from feitian_sim.services.ots.metrics import USER
-from feitian_sim.services.ots.partition.compaction_policies import compaction_from
+from feitian_sim.services.ots.partition.compaction_policies import resolve_compaction_policy
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
 from feitian_sim.services.ots.partition.program import TableProgram
 from feitian_sim.services.ots.records import Records
@@ -60,8 +67,10 @@ class OtsCell:
         self._fuxi = context.cell(FuxiCell)
         self._nuwa = context.cell(NuwaCell)
         self._clients = 0
-        self._tables = {table.name: table for table in sorted(config.tables, key=lambda table: table_prefix(table.name))}
-        records = {name: _records(table) for name, table in self._tables.items()}
+        self._tables = {
+            table.name: table for table in sorted(config.tables, key=lambda table: encode_table_prefix(table.name))
+        }
+        records = {name: _build_records(table) for name, table in self._tables.items()}
         splits = {
             name: _split_evenly(records[name], config.count_partitions(table)) for name, table in self._tables.items()
         }
@@ -69,7 +78,7 @@ class OtsCell:
         bounds = list_bounds(self._splits)
         # Default partitions share files, so that the number of workers does not decide what pangu.dataset must be.
         shared = {
-            encode_key(table_prefix(name), key)
+            encode_key(encode_table_prefix(name), key)
             for name, table in self._tables.items()
             if table.partitions is None
             for key in splits[name]
@@ -89,15 +98,17 @@ class OtsCell:
             own_paths={path for path, _ in reserved},
         )
         self._records, self._initial = records, rows
-        policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
-        self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
-        self._service = _service_description(config, bounds)
+        policy = context.policy("ots.storage.compaction", lambda: resolve_compaction_policy(config.storage.compaction))
+        self._fuxi.services.programs[_PROGRAM] = TableProgram(
+            config.storage, config.cost, truncate_to_first_column, policy, rows
+        )
+        self._service = _build_service_description(config, bounds)
         # The tables whose first partition has not been loaded yet, each with the event of that load.
         self._first_loads = {table: self._sim.event() for table in self._splits}
         self._sim.facts.subscribe(PartitionLoaded, self._record_load)
         self._ready = Latch()
         #: Calls its callback as soon as the tables of the scenario exist and are served.
-        self.when_ready = self._ready.when_open
+        self.when_ready = self._ready.call_when_open
         context.at_start += [partial(self._emit_preloaded, rows, bounds), self._submit]
 
     def client(
@@ -115,7 +126,7 @@ class OtsCell:
         """
         self._clients += 1
         config = config or self.config.client
-        session = partial(self._session, endpoint, is_of_workload=is_of_workload)
+        session = partial(self._create_nuwa_client, endpoint, is_of_workload=is_of_workload)
         service = ServiceClient(endpoint, session, self.config.instance, config, "ots", is_of_workload=is_of_workload)
         name = f"{endpoint.identity}.{self._clients}"
         client = TableClient(self._sim, service, self.config.instance, name, config)
@@ -124,10 +135,10 @@ class OtsCell:
 
     def expect_reads(self, table: str, names: Iterable[str]) -> None:
         """Before the run, register an endless sample of the initial records that a load reads, to warm the caches."""
-        prefix = table_prefix(table)
+        prefix = encode_table_prefix(table)
         self._initial.expect_reads(self._records[table], (encode_key(prefix, (name,)) for name in names))
 
-    def _session(self, endpoint: Endpoint, number: int, *, is_of_workload: bool) -> NuwaClient:
+    def _create_nuwa_client(self, endpoint: Endpoint, number: int, *, is_of_workload: bool) -> NuwaClient:
         name = f"ots.{endpoint.identity}.{number}"
         return self._nuwa.client(endpoint.owner, endpoint.machine, name, is_of_workload=is_of_workload)
 
@@ -136,13 +147,13 @@ class OtsCell:
     def _emit_preloaded(self, rows: InitialRows, bounds: Sequence[bytes]) -> None:
         """Publish for checkers which dataset files each initial partition needs."""
         for low, high in pairwise((*bounds, b"")) if self._sim.facts.wants(PartitionPreloaded) else ():
-            paths = " ".join(file.path for file in rows.files(low))
+            paths = " ".join(file.path for file in rows.list_files(low))
             self._sim.emit(PartitionPreloaded(self._service.name, low.hex(), high.hex(), paths))
 
     def _submit(self) -> None:
         machine = self._context.datacenter.setup_machine
         owner = self._sim.owner("ots.setup")
-        endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(USER))
+        endpoint = self._context.kuafu.open_endpoint(owner, machine, _PORT, self._context.identities.issue_for_user(USER))
         submitted = partial(self._on_submitted, self.client(endpoint, internal=True))
         self._fuxi.client(machine, USER, owner).submit_service(self._service.name, self._service, submitted)
 
@@ -171,7 +182,7 @@ class OtsCell:
         if loaded.app != self._service.name:
             return
         for table in list(self._first_loads):
-            first_key = table_prefix(table).hex()
+            first_key = encode_table_prefix(table).hex()
             if loaded.low <= first_key and (not loaded.high or first_key < loaded.high):
                 self._first_loads.pop(table).succeed()
 
@@ -185,11 +196,11 @@ def ensure_table(sim: Simulation, client: TableClient, name: str, key: Mapping[s
             raise
 
 
-def _records(table: TableConfig) -> Records:
+def _build_records(table: TableConfig) -> Records:
     """The initial records of a table, or sample records from which its partition bounds are computed."""
     partitions = table.partitions or 1
     count = table.records or (_SAMPLE * partitions if partitions > 1 else 0)
-    return Records(table_prefix(table.name), count, table.fields, table.field_size)
+    return Records(encode_table_prefix(table.name), count, table.fields, table.field_size)
 
 
 def _split_evenly(records: Records, partitions: int) -> Sequence[Key]:
@@ -200,11 +211,11 @@ def _split_evenly(records: Records, partitions: int) -> Sequence[Key]:
 
 def list_bounds(splits: Mapping[str, Sequence[Key]]) -> tuple[bytes, ...]:
     """Return the ascending start keys of all partitions, given the keys at which each table is split."""
-    lows = {encode_key(table_prefix(table), key[:1]) for table, keys in splits.items() for key in ((), *keys)}
+    lows = {encode_key(encode_table_prefix(table), key[:1]) for table, keys in splits.items() for key in ((), *keys)}
     return b"", *sorted(lows)
 
 
-def _service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:
+def _build_service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:
     """Build the service description with which OTS is submitted to Fuxi."""
     role = {
         "instances": config.workers,

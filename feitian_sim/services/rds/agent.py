@@ -13,7 +13,7 @@ from feitian_sim.runtime.retry import OnError, OnReply
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.permissions import OPERATE
-from feitian_sim.services.rds.ports import AGENT_ROLE, agent_at
+from feitian_sim.services.rds.ports import AGENT_ROLE, format_agent_address
 from feitian_sim.services.rds.server import DatabaseProgram
 
 #: Timeout for stopping the members.
@@ -31,8 +31,8 @@ class DatabaseAgent:
         self._is_drained = False
         process.serve(m.StopMembers, self._stop, OPERATE)
         process.on_start.append(self._resume)
-        self.daemon.export("rds.lag_s", lambda: program.lag_ns_on(process.machine) / SECOND)
-        self.daemon.export("rds.alone_count", lambda: program.alone_on(process.machine))
+        self.daemon.export("rds.lag_s", lambda: program.compute_max_lag_ns(process.machine) / SECOND)
+        self.daemon.export("rds.alone_count", lambda: program.count_unreplicated(process.machine))
 
     def _stop(self, call: IncomingCall) -> None:
         """Stop the host's database servers, letting primaries hand over first; reply when all have stopped."""
@@ -67,4 +67,4 @@ class DatabaseAgent:
 
 def vacate(operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError) -> None:
     """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
-    operator.call(agent_at(machine), m.StopMembers(returns_to_service), _STOP_NS, on_reply, on_error)
+    operator.call(format_agent_address(machine), m.StopMembers(returns_to_service), _STOP_NS, on_reply, on_error)

@@ -18,11 +18,11 @@ import msgpack
 from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.services.ecs.guest_process import Incarnation
 from feitian_sim.services.oss.client import ObjectClient
-from feitian_sim.services.oss.content import Content, content_of
+from feitian_sim.services.oss.content import Content, create_content
 from feitian_sim.services.oss.errors import BUCKET_ALREADY_EXISTS, OPERATION_ABORTED, OssError
 from feitian_sim.services.rds.config import BackupConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
-from feitian_sim.services.rds.engine.redo import Redo, records_from, records_image
+from feitian_sim.services.rds.engine.redo import Redo, deserialize_records, serialize_records
 from feitian_sim.services.rds.errors import INVALID_RESTORE_TIME, RdsError
 from feitian_sim.services.rds.facts import BackedUp, Restored
 from feitian_sim.services.rds.member import Member
@@ -94,7 +94,9 @@ class BackupStore:
     def start(self, member: Member) -> None:
         """Start taking backups on a member that has become primary, if backups are configured."""
         if member.database.backup is not None:
-            member.run(_BackupWork(member, self._objects_of(member.instance), member.database.backup).work())
+            member.run(
+                _BackupWork(member, self._objects_of(member.instance), member.database.backup).back_up_periodically()
+            )
 
     def restore(self, member: Member) -> Steps:
         """Restore a new database from another's backups. Raises :class:`RdsError` for an invalid restore time."""
@@ -117,13 +119,13 @@ class BackupStore:
         storage = member.storage
         yield from storage.start_copy()
         for first in range(0, backup.end_page, _PART_PAGES):
-            image = yield from _read(member, objects, bucket, _pages_name(wanted.database, backup.start_ns, first))
+            image = yield from _read(member, objects, bucket, _format_pages_name(wanted.database, backup.start_ns, first))
             yield from storage.pool.install(first, tuple(msgpack.unpackb(image)))
         # The restored history forms an epoch of its own, which no other database has.
         yield from storage.end_copy(backup.first_lsn, ((0, 1),), backup.end_page, backup.last_lsn)
         for part in parts:
             image = yield from _read(member, objects, bucket, _log_name(wanted.database, part))
-            records = [record for record in records_from(image) if record.time_ns <= wanted.at]
+            records = [record for record in deserialize_records(image) if record.time_ns <= wanted.at]
             yield from _replay(member, records)
         member.sim.emit(Restored(member.database.name, wanted.database, wanted.at, storage.applied_lsn, start_ns))
 
@@ -132,7 +134,7 @@ def _read(member: Member, objects: ObjectClient, bucket: str, name: str) -> Gene
     """Read an object of a backup, retrying until OSS returns it."""
     while True:
         try:
-            return _bytes_of((yield from objects.get(bucket, name)).content)
+            return _decode_content((yield from objects.get(bucket, name)).content)
         except OssError:
             yield member.sim.timeout(_CHECK_NS)
 
@@ -184,7 +186,7 @@ class _BackupWork:
         self._archived_lsn = 0
         self._reader = f"archive {self._epoch}"
 
-    def work(self) -> Steps:
+    def back_up_periodically(self) -> Steps:
         """Archive the log at each interval, and make a full backup when one is due."""
         backups: list[FullBackup] | None = None
         self._keep()
@@ -224,18 +226,18 @@ class _BackupWork:
     def _archive(self) -> Generator[Any, Any, bool]:
         """Archive the records committed since the last call. Return False if this leaves a gap in the archive."""
         log, committed_lsn = self._member.storage.log, self._member.committed_lsn
-        records = log.since(self._archived_lsn)
+        records = log.list_durable_after(self._archived_lsn)
         is_whole = records is not None
         if records is None:
             records = list(log.tail)
-        open_record = log.after(committed_lsn)
+        open_record = log.find_first_after(committed_lsn)
         until_ns = self._sim.now if open_record is None else open_record.time_ns - 1
         records = [record for record in records if record.lsn <= committed_lsn]
         # A part without records means that nothing has committed since this LSN. It must not cover a gap.
         last_lsn = records[-1].lsn if records else max(self._archived_lsn, committed_lsn)
         part = ArchivedLog(records[0].lsn if records else last_lsn + 1, last_lsn, until_ns)
         size_bytes = max(1, sum([record.size_bytes for record in records]))
-        content = _content_of(records_image(records), size_bytes)
+        content = _encode_content(serialize_records(records), size_bytes)
         yield from self._objects.put(self._config.bucket, _log_name(self._database, part), content)
         self._archived_lsn = part.last_lsn
         self._keep()
@@ -250,9 +252,9 @@ class _BackupWork:
         storage, start_ns, bucket = self._member.storage, self._sim.now, self._config.bucket
         first_lsn, first = storage.applied_lsn, 0
         while first < storage.end_page:
-            images = yield from storage.pool.images(first, _PART_PAGES)
-            content = _content_of(msgpack.packb(images), _PART_PAGES * PAGE_BYTES)
-            yield from self._objects.put(bucket, _pages_name(self._database, start_ns, first), content)
+            images = yield from storage.pool.read_images(first, _PART_PAGES)
+            content = _encode_content(msgpack.packb(images), _PART_PAGES * PAGE_BYTES)
+            yield from self._objects.put(bucket, _format_pages_name(self._database, start_ns, first), content)
             first += _PART_PAGES
         backup = FullBackup(self._sim.now, first_lsn, storage.applied_lsn, storage.end_page, start_ns)
         while self._member.committed_lsn < backup.last_lsn:
@@ -261,12 +263,12 @@ class _BackupWork:
                 raise OssError(OPERATION_ABORTED, "another member is primary")
             yield self._sim.timeout(self._config.archive_every // 100)
         name = f"{self._database}/backup/{_format_numbers(backup)}"
-        yield from self._objects.put(bucket, name, _content_of(b"-", 1))
+        yield from self._objects.put(bucket, name, _encode_content(b"-", 1))
         self._sim.emit(BackedUp(self._database, name, storage.end_page, backup.last_lsn, start_ns))
         return backup
 
 
-def _pages_name(database: str, start_ns: int, first: int) -> str:
+def _format_pages_name(database: str, start_ns: int, first: int) -> str:
     return f"{database}/pages/{_format_numbers((start_ns, first))}"
 
 
@@ -278,10 +280,10 @@ def _format_numbers(numbers: Iterable[int]) -> str:
     return "-".join([f"{number:020}" for number in numbers])
 
 
-def _content_of(data: bytes, size_bytes: int) -> Content:
+def _encode_content(data: bytes, size_bytes: int) -> Content:
     """Wrap ``data`` as OSS object content whose simulated size is ``size_bytes``."""
-    return content_of(data.decode("latin-1"), size_bytes)
+    return create_content(data.decode("latin-1"), size_bytes)
 
 
-def _bytes_of(content: Content) -> bytes:
+def _decode_content(content: Content) -> bytes:
     return content[0].source.encode("latin-1")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel import noop
 from feitian_sim.nuwa.client import NuwaClient
-from feitian_sim.nuwa.discovery import Registration, directory_of
+from feitian_sim.nuwa.discovery import Registration, format_service_directory
 from feitian_sim.nuwa.results import Answer
 
 
@@ -17,7 +17,7 @@ class BootRegistration(Registration):
 
     def __init__(self, client: NuwaClient, service: str, member: str, boot: int, address: str) -> None:
         super().__init__(client, service, f"{member}.{boot}", address)
-        self._directory = directory_of(service)
+        self._directory = format_service_directory(service)
         self._member = member
         self._boot = boot
         self._is_watching = False

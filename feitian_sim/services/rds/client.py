@@ -163,7 +163,7 @@ class DatabaseClient:
         self.name = name
         self.load = load
         self._policy = config.build(sim.stream("rds.client", name, "backoff"))
-        self._counters = endpoint.counters("rds")
+        self._counters = endpoint.get_counters("rds")
         # Idle connections, each with the number of its last transaction.
         self._free: list[tuple[str, int]] = []
         self._connections = 0
@@ -178,7 +178,7 @@ class DatabaseClient:
         self._finder.call(message, self._policy.timeout_ns(now_ns, until_ns), ended.arrived, ended.arrived)
         reply = yield ended
         if isinstance(reply, CallError):
-            raise _error(reply)
+            raise _translate_call_error(reply)
         return reply
 
     # Transactions
@@ -297,7 +297,7 @@ class DatabaseClient:
         pause = self.sim.timeout(pause_ns)
         if code in (SERVER_LOST, READ_ONLY):
             moved = CallEvent(self.sim)
-            self._finder.at_next_move(partial(moved.arrived, None))
+            self._finder.notify_on_leader_change(partial(moved.arrived, None))
             yield pause | moved
         else:
             yield pause
@@ -332,7 +332,7 @@ class DatabaseClient:
         return found
 
     def _read(self, message: m.ReadRows, attempt: int, until_ns: int) -> Generator[Any, Any, m.RowsRead]:
-        addresses = self._endpoint.in_own_zone(self._replicas()) if attempt == 1 else self._replicas()
+        addresses = self._endpoint.select_in_own_zone(self._replicas()) if attempt == 1 else self._replicas()
         if not addresses:
             raise RdsError(SERVER_LOST, f"no replica of {self.database} is known")
         self._reads += 1
@@ -340,14 +340,14 @@ class DatabaseClient:
         self._endpoint.call(addresses[self._reads % len(addresses)], message, timeout_ns, ended.arrived, ended.arrived)
         reply = yield ended
         if isinstance(reply, CallError):
-            raise _error(reply)
+            raise _translate_call_error(reply)
         if isinstance(reply, m.Rejected):
             raise RdsError(reply.code, reply.text)
         assert isinstance(reply, m.RowsRead)
         return reply
 
 
-def _error(error: CallError) -> RdsError:
+def _translate_call_error(error: CallError) -> RdsError:
     if error.kind == "denied":
         return RdsError(ACCESS_DENIED, error.text)
     # Where no primary was reached, nothing was done.

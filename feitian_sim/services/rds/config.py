@@ -8,11 +8,11 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
-from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel import Duration, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 from feitian_sim.kernel.settings.merge import merge
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, create_client_field
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
@@ -24,7 +24,7 @@ class StorageConfig(StrictModel):
     """Storage engine of a database: buffer pool, redo log and checkpoints."""
 
     buffer: Annotated[Size, Times(0.25, 4), Acts.CAPACITY] = Field(
-        default=written("128MiB"),
+        default=mark_as_text("128MiB"),
         ge=1 << 20,
         description="Buffer pool of each member, in size units; default 128MiB, at least 1MiB. Source: "
         "innodb_buffer_pool_size.",
@@ -35,7 +35,7 @@ class StorageConfig(StrictModel):
         "member that restarts always has an empty one. Source: set by the experiment.",
     )
     log: Annotated[Size, Times(0.5, 4), Acts.CAPACITY] = Field(
-        default=written("100MiB"),
+        default=mark_as_text("100MiB"),
         ge=1 << 16,
         description="Size of the redo log, which is a circular buffer, in size units; default 100MiB. At half of it "
         "a checkpoint starts. Source: innodb_redo_log_capacity.",
@@ -46,13 +46,13 @@ class StorageConfig(StrictModel):
         "one of its own; default true. Source: MySQL since 5.6.",
     )
     checkpoint_every: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         gt=0,
         description="Longest time between a change and the checkpoint that writes its page, in time units; default 5m. "
         "Source: checkpoint_timeout of PostgreSQL.",
     )
     keep_redo: Annotated[Size, Threshold("512B", "256KiB")] = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         ge=0,
         description="Redo records that stay in memory beyond the last checkpoint, for members that are behind, in size "
         "units; default 64MiB. A member further behind needs a full copy; records are then retained until it has "
@@ -65,23 +65,23 @@ class TransactionConfig(StrictModel):
     """Transactions: timeouts, and the CPU time that they take."""
 
     lock_wait: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS_IF_RAISED] = Field(
-        default=written("50s"),
+        default=mark_as_text("50s"),
         gt=0,
         description="Longest wait for a row lock, in time units; default 50s. Source: innodb_lock_wait_timeout.",
     )
     idle: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="A transaction that is idle for this long is rolled back if another waits for its locks, "
         "in time units; default 10s. Source: own assumption; it models the end of a dead client's connection.",
     )
     statement_cpu: Annotated[Duration, Cost()] = Field(
-        default=written("50us"),
+        default=mark_as_text("50us"),
         description="CPU time of a statement, in time units; default 50us. Source: own assumption: some 20,000 "
         "point queries a second and core, as sysbench shows for MySQL.",
     )
     commit_cpu: Annotated[Duration, Cost()] = Field(
-        default=written("50us"),
+        default=mark_as_text("50us"),
         description="CPU time of a commit, in time units; default 50us. Source: as statement_cpu.",
     )
 
@@ -96,31 +96,31 @@ class ReplicationConfig(StrictModel):
         "replication asks for.",
     )
     standby_timeout: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
         "on_standby_timeout says so, in time units; default 10s. Source: rpl_semi_sync_source_timeout.",
     )
     heartbeat: Annotated[Duration, Times(0.5)] = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         gt=0,
         description="Interval of the primary's heartbeats to members when there are no new redo records, in time "
         "units; default 1s. Source: own assumption; it bounds the error of a replica's lag.",
     )
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
-        default=written("10s"),
+        default=mark_as_text("10s"),
         gt=0,
         description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: failover in 10 to 16 s, "
         "as published for Aurora and by GitHub.",
     )
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
-        default=written("500ms"),
+        default=mark_as_text("500ms"),
         gt=0,
         description="Delay before a member retries reaching the primary, in time units; default 500ms. Source: own "
         "assumption.",
     )
     apply_cpu: Annotated[Duration, Cost(background=True), Basis.MEASURED] = Field(
-        default=written("9us"),
+        default=mark_as_text("9us"),
         description="CPU time of a standby or replica for each row that it applies, in time units; default 9us. "
         "Source: 457 ms for an update of 50,194 rows in MySQL 8.0 (hackmysql.com).",
     )
@@ -138,13 +138,13 @@ class BackupConfig(StrictModel):
 
     bucket: str = Field(default="rds-backups", description="The bucket; default rds-backups.")
     every: Annotated[Duration, Times(0.5), Recovery.INDEPENDENT] = Field(
-        default=written("1d"),
+        default=mark_as_text("1d"),
         gt=0,
         description="Interval of full backups, in time units; default 1d. Source: the real "
         "service's default, at most once a day.",
     )
     archive_every: Annotated[Duration, Times(0.25, 0.5), Recovery.INDEPENDENT] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         gt=0,
         description="Interval at which the redo log is archived, in time units; default 5m. Source: the real service "
         "uploads its log backups every 5 minutes.",
@@ -155,7 +155,7 @@ class TableConfig(StrictModel):
     """Table that is initially empty."""
 
     name: str = Field(pattern=r"^[A-Za-z][A-Za-z0-9_]*$", description="Name of the table.")
-    row: Size = Field(default=written("100B"), gt=0, description="Size of a row, in size units; default 100B.")
+    row: Size = Field(default=mark_as_text("100B"), gt=0, description="Size of a row, in size units; default 100B.")
 
 
 class TpccDataset(StrictModel):
@@ -181,7 +181,9 @@ class RecordsDataset(StrictModel):
     kind: Literal["records"]
     count: int = Field(default=10_000, ge=1, description="Records (count); default 10000. Source: sysbench.")
     record: Size = Field(
-        default=written("1kB"), gt=0, description="Size of a record; default 1kB. Source: YCSB, 10 fields of 100 bytes."
+        default=mark_as_text("1kB"),
+        gt=0,
+        description="Size of a record; default 1kB. Source: YCSB, 10 fields of 100 bytes.",
     )
 
 
@@ -206,7 +208,9 @@ class DatabaseConfig(StrictModel):
         default=4, ge=1, description="Cores of each member (count); default 4. Source: chosen."
     )
     memory: Size = Field(
-        default=written("8GiB"), gt=0, description="Memory of each member, in size units; default 8GiB. Source: chosen."
+        default=mark_as_text("8GiB"),
+        gt=0,
+        description="Memory of each member, in size units; default 8GiB. Source: chosen.",
     )
     disk: Size | None = Field(
         default=None,
@@ -264,14 +268,14 @@ class DatabaseConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _consistent(self) -> DatabaseConfig:
+    def _check_restore_and_log(self) -> DatabaseConfig:
         if self.restore is not None and (self.tables or self.dataset is not None):
             raise ValueError("tables and dataset come with restore: leave them out")
         if self.disk is not None and 4 * self.storage.log > self.disk:
             raise ValueError("storage.log must not be above a quarter of disk")
         return self
 
-    def flavour_in(self, flavours: Mapping[str, FlavourConfig]) -> str | None:
+    def choose_flavour(self, flavours: Mapping[str, FlavourConfig]) -> str | None:
         """Return the configured VM flavour, or else the smallest with enough cores and memory; None if none fits."""
         if self.flavour is not None:
             return self.flavour if self.flavour in flavours else None
@@ -289,7 +293,7 @@ class DatabaseConfig(StrictModel):
         )
 
 
-def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> DatabaseConfig:
+def resolve_origin(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> DatabaseConfig:
     """Follow a chain of restores back to the database that defines the initial tables (possibly itself)."""
     by_name = {other.name: other for other in others}
     while database.restore is not None:
@@ -300,11 +304,11 @@ def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> Dat
 class RdsClientConfig(ClientPolicyConfig):
     """The client policy for databases. An operation is a transaction, or a read from a replica."""
 
-    deadline: Duration | None = client_key("deadline", "5m", "own assumption, above a failover")
-    attempt_timeout: Duration | None = client_key(
+    deadline: Duration | None = create_client_field("deadline", "5m", "own assumption, above a failover")
+    attempt_timeout: Duration | None = create_client_field(
         "attempt_timeout", "30s", "net_read_timeout of MySQL", note="It applies to each statement of a transaction."
     )
-    backoff: Duration = client_key("backoff", "10ms", "own assumption: some times the length of a transaction")
+    backoff: Duration = create_client_field("backoff", "10ms", "own assumption: some times the length of a transaction")
 
 
 def _complete_database(defaults: dict[str, Any], database: Any) -> Any:
@@ -336,29 +340,29 @@ class RdsConfig(StrictModel):
 
     @field_validator("databases")
     @classmethod
-    def _names_differ(cls, databases: tuple[DatabaseConfig, ...]) -> tuple[DatabaseConfig, ...]:
+    def _check_names_and_restores(cls, databases: tuple[DatabaseConfig, ...]) -> tuple[DatabaseConfig, ...]:
         names = [database.name for database in databases]
-        twice = next((name for name in names if names.count(name) > 1), None)
-        if twice is not None:
-            raise ValueError(f"two databases are called {twice}")
+        duplicate = next((name for name in names if names.count(name) > 1), None)
+        if duplicate is not None:
+            raise ValueError(f"two databases are called {duplicate}")
         for database in databases:
             source, seen = database, [database.name]
             while source.restore is not None:
-                found = next((other for other in databases if other.name == source.restore.database), None)
+                backed_up = next((other for other in databases if other.name == source.restore.database), None)
                 wanted = f"{source.name} is restored from the backups of {source.restore.database}"
-                if found is None:
+                if backed_up is None:
                     raise ValueError(f"{wanted}, which is none of the databases: {', '.join(names)}")
-                if found.name in seen:
+                if backed_up.name in seen:
                     raise ValueError(f"{wanted}, which is itself restored from {source.name}")
-                if found.backup is None:
+                if backed_up.backup is None:
                     raise ValueError(f"{wanted}, which makes none: give it backup: {{}}")
-                source = found
-                seen.append(found.name)
+                source = backed_up
+                seen.append(backed_up.name)
         return databases
 
-    def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
+    def list_initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
         """See :class:`feitian_sim.services.ecs.lint.RunsInstances`."""
         for number, database in enumerate(self.databases):
-            if flavour := database.flavour_in(flavours):
+            if flavour := database.choose_flavour(flavours):
                 key = "cores" if database.flavour is None else "flavour"
                 yield ("databases", number, key), flavour, len(database.members)

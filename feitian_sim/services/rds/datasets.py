@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.services.rds.config import BankDataset, DatabaseConfig, RecordsDataset, TpccDataset
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Key, Row
 from feitian_sim.services.rds.engine.tables import Layout, Table
-from feitian_sim.services.rds.tpcc_tables import tpcc_tables
+from feitian_sim.services.rds.tpcc_tables import build_tpcc_tables
 
 #: Table of the bank, whose keys are the accounts' numbers.
 ACCOUNTS = "accounts"
@@ -26,7 +26,7 @@ class BankAccounts:
         """See :class:`FirstRows`."""
         return (number,)
 
-    def row(self, key: Key) -> Row:
+    def build_row(self, key: Key) -> Row:
         """See :class:`FirstRows`."""
         share, rest = divmod(self._total, self.count)
         return {"balance": share + (0 if key[0] else rest)}
@@ -42,24 +42,24 @@ class NumberedRecords:
         """See :class:`FirstRows`."""
         return (number + 1,)
 
-    def row(self, key: Key) -> Row:
+    def build_row(self, key: Key) -> Row:
         """See :class:`FirstRows`."""
         return {"value": 0}
 
 
-def tables_of(database: DatabaseConfig) -> tuple[Table, ...]:
+def build_initial_tables(database: DatabaseConfig) -> tuple[Table, ...]:
     """The initial tables of a database."""
     tables = [Table(table.name, table.row) for table in database.tables]
     if isinstance(database.dataset, BankDataset):
         tables.append(Table(ACCOUNTS, 64, BankAccounts(database.dataset)))
     elif isinstance(database.dataset, TpccDataset):
-        tables += tpcc_tables(database.dataset.warehouses)
+        tables += build_tpcc_tables(database.dataset.warehouses)
     elif isinstance(database.dataset, RecordsDataset):
         tables.append(Table(RECORDS, database.dataset.record, NumberedRecords(database.dataset.count)))
     return tuple(tables)
 
 
-def initial_bytes(database: DatabaseConfig, origin: DatabaseConfig) -> int:
+def compute_initial_bytes(database: DatabaseConfig, origin: DatabaseConfig) -> int:
     """Return the initial data disk usage: ``origin``'s pages, plus the redo log unless it has its own disk."""
     log_bytes = 0 if database.log_disk else database.storage.log
-    return (Layout(tables_of(origin)).end + _OVERHEAD_PAGES) * PAGE_BYTES + log_bytes
+    return (Layout(build_initial_tables(origin)).end + _OVERHEAD_PAGES) * PAGE_BYTES + log_bytes

@@ -197,7 +197,7 @@ class Follower:
             lsn, call = self._unanswered.popleft()
             call.reply(m.RedoTaken(lsn))
         if not self._storage.is_partial:
-            self.applier.take(log.since(self.applier.taken_lsn) or ())
+            self.applier.take(log.list_durable_after(self.applier.taken_lsn) or ())
 
     def _on_applied(self) -> None:
         """Advance the time up to which this follower has all commits."""
@@ -230,7 +230,7 @@ class Follower:
     def _copy(self, address: str, followed: m.Followed, *, all_pages: bool) -> Steps:
         """Copy the diverged pages from the primary, or every page if ``all_pages`` is set."""
         storage, member, start_ns = self._storage, self._member, self._sim.now
-        given_up = [] if storage.is_partial else list(storage.log.since(followed.common_lsn) or ())
+        given_up = [] if storage.is_partial else list(storage.log.list_durable_after(followed.common_lsn) or ())
         if storage.log.last_lsn > followed.common_lsn:
             number = storage.log.last_lsn - followed.common_lsn
             self._sim.emit(Rewound(member.database.name, member.name, followed.common_lsn, number))
@@ -249,7 +249,7 @@ class Follower:
                 copied += _COPIED_PAGES
                 member.max_copied_pages = max(member.max_copied_pages, copied)
         else:
-            for page in _pages_of(given_up):
+            for page in _list_changed_pages(given_up):
                 reply = yield from self._copy_run(address, followed.epoch, page, 1)
                 copied += 1
         assert reply is not None, "records without changes were given up"
@@ -282,6 +282,6 @@ class Follower:
         self._catch_up.end(storage.applied_lsn)
 
 
-def _pages_of(records: Sequence[Redo]) -> list[int]:
+def _list_changed_pages(records: Sequence[Redo]) -> list[int]:
     """The pages that these records have changed."""
     return sorted(dict.fromkeys([change[0] for record in records for change in record.changes]))

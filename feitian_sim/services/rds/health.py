@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.health import Condition
-from feitian_sim.services.rds.lease import replicas_of
+from feitian_sim.services.rds.lease import format_replicas_service
 from feitian_sim.services.rds.member import Member
 from feitian_sim.services.rds.wiring import RdsCell
 
@@ -34,7 +34,7 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
     """Each database has a primary (RD5) and all its followers, which are in sync unless their host is drained."""
     members = cell.program.members
     for database in cell.config.databases:
-        primary = cell.program.primary_of(database.name)
+        primary = cell.program.find_primary(database.name)
         if database.restore is not None and database.restore.at > cell.context.sim.now:
             continue
         has_primary = primary is not None
@@ -85,7 +85,9 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
                 code="member-behind",
             )
             if member.is_replica:
-                is_listed = member.address in cell.context.cell(NuwaCell).list_addresses(replicas_of(database.name))
+                is_listed = member.address in cell.context.cell(NuwaCell).list_addresses(
+                    format_replicas_service(database.name)
+                )
                 yield Condition(
                     subject=subject,
                     is_met=is_listed,

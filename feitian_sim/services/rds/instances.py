@@ -15,8 +15,8 @@ from feitian_sim.services.ecs.errors import NO_STOCK, THROTTLING, TIMEOUT, EcsEr
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.placement.groups import SUBGROUP
 from feitian_sim.services.ecs.wiring import EcsCell
-from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig, origin_of
-from feitian_sim.services.rds.datasets import initial_bytes, tables_of
+from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig, resolve_origin
+from feitian_sim.services.rds.datasets import build_initial_tables, compute_initial_bytes
 from feitian_sim.services.rds.facts import DatabaseRequested, InstanceRejected
 from feitian_sim.services.rds.member import MemberSettings
 from feitian_sim.services.rds.server import ROLE
@@ -44,14 +44,16 @@ class MemberInstance:
         return self.settings.name
 
 
-def instances_of(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()) -> list[MemberInstance]:
+def build_member_instances(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()) -> list[MemberInstance]:
     """Return the VMs that a database needs: those for the primary and standby, then the read replicas.
 
     ``others``: the databases from whose backups it may be restored. A restored database has the tables of its source.
     """
-    origin = origin_of(database, others)
-    tables = tables_of(origin)
-    disks = {"vdb": _round_up_to_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, initial_bytes(database, origin)))}
+    origin = resolve_origin(database, others)
+    tables = build_initial_tables(origin)
+    disks = {
+        "vdb": _round_up_to_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, compute_initial_bytes(database, origin)))
+    }
     if database.log_disk:
         # Two headers precede the log.
         disks["vdc"] = _round_up_to_gib(2 * database.storage.log)
@@ -73,7 +75,9 @@ class DatabaseInstances:
         self._sim = sim
         self._ecs = ecs
         self._config = config
-        self._flavours = {database.name: database.flavour_in(ecs.config.flavours) or "" for database in config.databases}
+        self._flavours = {
+            database.name: database.choose_flavour(ecs.config.flavours) or "" for database in config.databases
+        }
 
     def start(self, client: InstanceClient) -> None:
         """Request the VMs of all databases once ECS is ready."""
@@ -87,7 +91,7 @@ class DatabaseInstances:
 
     def _make(self, client: InstanceClient, database: DatabaseConfig) -> None:
         self._sim.emit(DatabaseRequested(database.name))
-        instances = instances_of(database, self._config.databases)
+        instances = build_member_instances(database, self._config.databases)
         if database.first_leader is None:
             self._run_all(client, instances)
         else:

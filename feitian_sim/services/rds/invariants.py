@@ -37,7 +37,7 @@ class Bank(Deterministic):
 
     reads = frozenset({"read"})
 
-    def initial(self) -> tuple[int, ...]:
+    def create_initial_state(self) -> tuple[int, ...]:
         """Return the initial state, which has no accounts."""
         return ()
 
@@ -66,7 +66,7 @@ class Bank(Deterministic):
 class Rows(Deterministic):
     """Sequential model of a table, whose state is its sorted (key, value) pairs. An operation is a whole transaction."""
 
-    def initial(self) -> tuple[tuple[int, str], ...]:
+    def create_initial_state(self) -> tuple[tuple[int, str], ...]:
         """Return the empty table."""
         return ()
 
@@ -236,7 +236,7 @@ class SerializableBank(_AllowsDataLoss):
         for seen in sorted(self._seen, key=lambda seen: seen.from_ns):
             operation = history.invoke(seen.client, seen.database, seen.op, seen.argument, seen.from_ns)
             if seen.to_ns is not None:
-                history.ok(operation, seen.result, seen.to_ns)
+                history.record_ok(operation, seen.result, seen.to_ns)
         for verdict in check_all(history, lambda _: self._model()):
             if not verdict.legal and self.excuse("data-loss-allowed", verdict.name.partition(".")[0] in self._lossy):
                 continue
@@ -472,7 +472,7 @@ class DatabasesAreServedAgain(AnsweredAgain):
         return super()._is_excused(requested) or self.excuse("local-disk-lost", is_needed)
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of RDS."""
     safety: list[Invariant] = [OnePrimaryCommits(), CommitsAreKept(), LogsMatch(), MoneyIsConserved(), SerializableBank()]
     safety += [NoIsolationAnomalies(), SerializableRows()]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator
 
-from feitian_sim.nuwa.discovery import Resolver, directory_of
+from feitian_sim.nuwa.discovery import Resolver, format_service_directory
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
@@ -17,12 +17,12 @@ from feitian_sim.services.ecs.guest_process import Incarnation
 from feitian_sim.services.rds.boot_registration import BootRegistration
 
 
-def service_of(database: str) -> str:
+def format_primary_service(database: str) -> str:
     """Return the service name under which the primary is registered, ``nuwa://cell/rds/<database>``."""
     return f"rds/{database}"
 
 
-def replicas_of(database: str) -> str:
+def format_replicas_service(database: str) -> str:
     """Return the service name under which the database's read replicas are registered."""
     return f"rds/{database}.replicas"
 
@@ -61,7 +61,9 @@ class PrimaryLease:
         self._is_open = False
         self._sessions = 0
         self._join()
-        self._resolver.follow(service_of(database), lambda addresses: on_primary(addresses[0] if addresses else ""))
+        self._resolver.follow(
+            format_primary_service(database), lambda addresses: on_primary(addresses[0] if addresses else "")
+        )
 
     def _join(self) -> None:
         """Open a Nuwa session, and reopen it whenever it ends."""
@@ -69,19 +71,25 @@ class PrimaryLease:
         self._sessions += 1
         self._is_open = False
         name = f"rds/{self._member}#{instance.label}.{self._sessions}"
-        self._client = client = instance.nuwa(name, self._session_ns)
+        self._client = client = instance.create_nuwa_client(name, self._session_ns)
         self._candidate = Candidate(
             instance.sim, instance.owner, client, f"{self._root}primary/", self._on_elected, self._on_deposed
         )
         self._members = VersionedFile(client, f"{self._root}members")
-        service = replicas_of(self._database) if self._is_replica else service_of(self._database)
+        service = format_replicas_service(self._database) if self._is_replica else format_primary_service(self._database)
         self._registration = BootRegistration(client, service, self._member, instance.vm.boot, self._address)
         client.on_session_end.append(lambda: self._join() if instance.owner.alive else None)
-        client.open(lambda: self._make(iter(self._directories())))
+        client.open(lambda: self._make(iter(self._list_directories())))
 
-    def _directories(self) -> tuple[str, ...]:
-        found = (service_of(self._database), replicas_of(self._database))
-        return ("/rds/", self._root, f"{self._root}primary/", directory_of("rds"), *map(directory_of, found))
+    def _list_directories(self) -> tuple[str, ...]:
+        services = (format_primary_service(self._database), format_replicas_service(self._database))
+        return (
+            "/rds/",
+            self._root,
+            f"{self._root}primary/",
+            format_service_directory("rds"),
+            *map(format_service_directory, services),
+        )
 
     def _make(self, directories: Iterator[str]) -> None:
         """Create the missing Nuwa directories, then join the election or register as a read replica."""

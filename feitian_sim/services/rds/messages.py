@@ -237,6 +237,6 @@ class Stopped:
     """Agent to operator: the database servers on this host have stopped."""
 
 
-def error_codes_in(answer: object) -> tuple[str, ...]:
+def list_error_codes(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of RDS; none for any other answer."""
     return (answer.code,) if isinstance(answer, Rejected) else ()

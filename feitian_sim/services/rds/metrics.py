@@ -8,21 +8,31 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import among, select
+from feitian_sim.kernel.measures.columns import is_among, select
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
-from feitian_sim.kernel.measures.intervals import Interval, lengths, longest_pause
-from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.intervals import Interval, measure_lengths, measure_longest_pause
+from feitian_sim.kernel.measures.metric import (
+    Column,
+    Durations,
+    Floats,
+    Measured,
+    Metric,
+    Tables,
+    count,
+    lasted,
+    select_rows,
+)
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_loss, diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.runtime.overload_metrics import create_overload_metrics
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
 from feitian_sim.services.rds.facts import REPLICA_READ
-from feitian_sim.services.rds.outages import failover_times, find_times_s, list_outages
+from feitian_sim.services.rds.outages import find_times_s, list_failover_times, list_outages
 from feitian_sim.services.rds.stalls import find_stalls
 
 _TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
@@ -40,38 +50,38 @@ def is_failure(code: str) -> bool:
 
 
 def _measure_throughput(tables: Tables) -> Measured:
-    found = tables.settled(_TRANSACTION, error="")
-    return per_active_s(tables, _TRANSACTION, len(found["time_s"])) if found else None
+    found = tables.select_after_warmup(_TRANSACTION, error="")
+    return compute_per_active_s(tables, _TRANSACTION, len(found["time_s"])) if found else None
 
 
-def _new_orders_per_minute(tables: Tables) -> Measured:
-    found = tables.settled(_TRANSACTION, op="new_order", error="")
-    if not found or not len(found["time_s"]):
+def _measure_new_orders_per_minute(tables: Tables) -> Measured:
+    new_orders = tables.select_after_warmup(_TRANSACTION, op="new_order", error="")
+    if not new_orders or not len(new_orders["time_s"]):
         return None
-    return 60 * per_active_s(tables, _TRANSACTION, len(found["time_s"]), loads=found["load"])
+    return 60 * compute_per_active_s(tables, _TRANSACTION, len(new_orders["time_s"]), loads=new_orders["load"])
 
 
 def _commit_latency(tables: Tables) -> Measured:
-    found = tables.settled(_COMMIT)
+    found = tables.select_after_warmup(_COMMIT)
     return found["time_s"] - found["written_s"] if found else None
 
 
 def _measure_unreplicated_ratio(tables: Tables) -> Measured:
-    found = tables.settled(_COMMIT)
+    found = tables.select_after_warmup(_COMMIT)
     return float(np.mean(found["is_unreplicated"])) if found and len(found["is_unreplicated"]) else None
 
 
 def _count_unreplicated(tables: Tables) -> Measured:
-    return float(np.count_nonzero(tables.settled(_COMMIT).get("is_unreplicated", ())))
+    return float(np.count_nonzero(tables.select_after_warmup(_COMMIT).get("is_unreplicated", ())))
 
 
 def _group_by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
     for name in dict.fromkeys(columns["database"].tolist()) if columns else ():
-        yield name, rows(columns, database=name)
+        yield name, select_rows(columns, database=name)
 
 
 def _count_failures(tables: Tables) -> Measured:
-    found = tables.settled(_TRANSACTION)
+    found = tables.select_after_warmup(_TRANSACTION)
     return float(np.count_nonzero(found["error"] != "")) if found else None
 
 
@@ -79,32 +89,34 @@ def _drop_replica_reads(columns: Mapping[str, Column]) -> Mapping[str, Column]:
     return select(columns, columns["op"] != REPLICA_READ) if "op" in columns else columns
 
 
-def _longest_pause(tables: Tables) -> Measured:
+def _measure_longest_pause(tables: Tables) -> Measured:
     # A read from a replica neither waits for the primary nor shows that it serves.
-    unfinished = _drop_replica_reads(rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION))
+    unfinished = _drop_replica_reads(select_rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION))
     databases = list(_group_by_database(_drop_replica_reads(tables.columns(_TRANSACTION))))
     pauses = []
-    for name, found in databases:
-        in_flight = unfinished if len(databases) == 1 else rows(unfinished, load=tuple(np.unique(found["load"])))
+    for name, transactions in databases:
+        in_flight = (
+            unfinished if len(databases) == 1 else select_rows(unfinished, load=tuple(np.unique(transactions["load"])))
+        )
         open_s = in_flight.get("start_s", np.zeros(0))
         served_s = find_times_s(tables, _COMMIT, name)
         if not len(served_s):
             # Transactions that only read have no commit record.
-            served_s = found["time_s"][found["error"] == ""]
-        start_s = np.concatenate([found["start_s"], open_s])
-        end_s = np.concatenate([found["time_s"], np.full(len(open_s), math.inf)])
-        has_failed = among(found["error"], _FAILURES)
-        pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
+            served_s = transactions["time_s"][transactions["error"] == ""]
+        start_s = np.concatenate([transactions["start_s"], open_s])
+        end_s = np.concatenate([transactions["time_s"], np.full(len(open_s), math.inf)])
+        has_failed = is_among(transactions["error"], _FAILURES)
+        pauses.append(measure_longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
 
 
-def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
-    """Return a metric function for the time between two of the three :func:`failover_times` events."""
+def _build_failover_measure(first: int, last: int) -> Callable[[Tables], Measured]:
+    """Return a metric function for the time between two of the three :func:`list_failover_times` events."""
 
     def measure(tables: Tables) -> Measured:
-        found = list(failover_times(tables))
+        found = list(list_failover_times(tables))
         parts = [(times_s[first], times_s[last]) for times_s in found if math.isfinite(times_s[first])]
-        return lengths(parts, tables) if found else None
+        return measure_lengths(parts, tables) if found else None
 
     return measure
 
@@ -112,9 +124,9 @@ def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
 def _trace_commits(tables: Tables) -> Iterator[tuple[Floats, Floats]]:
     """Yield for each read replica the times of the commits, and when it applied them (infinity if it has not)."""
     for name, replicas in _group_by_database(tables.columns("rds.replica_applied")):
-        commits = tables.settled(_COMMIT, database=name)
+        commits = tables.select_after_warmup(_COMMIT, database=name)
         for member in dict.fromkeys(replicas["member"].tolist()) if commits else ():
-            applied = rows(replicas, member=member)
+            applied = select_rows(replicas, member=member)
             # A replica cannot be read before it has started.
             counts = commits["time_s"] >= applied["time_s"][0]
             # A failover that loses commits reuses their LSNs, so records are ordered by their epochs first.
@@ -125,7 +137,7 @@ def _trace_commits(tables: Tables) -> Iterator[tuple[Floats, Floats]]:
             yield commits["time_s"][counts], np.append(applied["time_s"], math.inf)[first]
 
 
-def _lag(tables: Tables) -> Measured:
+def _measure_lag(tables: Tables) -> Measured:
     ended: list[Floats] = []
     behind, in_flight = [np.zeros(0)], [np.zeros(0)]
     for committed_s, applied_s in _trace_commits(tables):
@@ -145,7 +157,7 @@ def _measure_catch_ups(tables: Tables) -> Measured:
             peak_s = float(applied_s[first + np.argmax(lags_s[first:end])])
             if math.isfinite(peak_s):
                 periods.append((peak_s, float(applied_s[end - 1])))
-    return lengths(periods, tables) if periods else None
+    return measure_lengths(periods, tables) if periods else None
 
 
 def _count_failed_restores(tables: Tables) -> Measured:
@@ -160,7 +172,7 @@ def _count_lost_commits(tables: Tables) -> Measured:
         return None
     lost = 0
     for name, found in _group_by_database(commits):
-        ready = rows(tables.columns(_READY), database=name)
+        ready = select_rows(tables.columns(_READY), database=name)
         for epoch, lsn in zip(ready["epoch"].tolist(), ready["lsn"].tolist(), strict=True):
             is_lost = (found["epoch"] < epoch) & (found["lsn"] > lsn)
             lost += int(np.count_nonzero(is_lost))
@@ -178,7 +190,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.host_reachability). It ends when that member or "
         "its successor serves, when the primary continues without the standby, or with the run. A stalled disk shows "
         "only in rds.longest_commit_pause_s.",
-        lambda tables: lengths(list_outages(tables), tables),
+        lambda tables: measure_lengths(list_outages(tables), tables),
         statistics=True,
         label="RDS database outage",
         category="failure",
@@ -192,7 +204,7 @@ METRICS: tuple[Metric, ...] = (
         "stops (rds.primary_stopped), or from the fault that paused it or its host, stopped its proxy or cut it off "
         "(ecs.guest_paused, ecs.host_reachability). A primary that continues in the same term has no failover: see "
         "rds.outage_s. The next primary may be the same member, if it returns before another one is promoted.",
-        _failover(0, 2),
+        _build_failover_measure(0, 2),
         statistics=True,
         label="RDS failover time",
         category="duration",
@@ -215,7 +227,7 @@ METRICS: tuple[Metric, ...] = (
         "Longest time without a commit while clients of a database waited for a transaction, after the warm-up "
         "(rds.commit_answered, rds.transaction). Reads from replicas do not count. If nothing had committed since, "
         "it is a lower bound.",
-        _longest_pause,
+        _measure_longest_pause,
         label="longest time without a commit in RDS",
         category="duration",
         better="lower",
@@ -260,7 +272,7 @@ METRICS: tuple[Metric, ...] = (
         "rds.new_orders_per_minute",
         "1/min",
         "Committed new orders of TPC-C in a minute, after the warm-up (rds.transaction with op=new_order): its tpmC.",
-        _new_orders_per_minute,
+        _measure_new_orders_per_minute,
         label="TPC-C new orders",
         category="rate",
         better="higher",
@@ -320,7 +332,7 @@ METRICS: tuple[Metric, ...] = (
         "rds.failover_lease_s",
         "s",
         "Part of rds.failover_s until the next primary has the lease (rds.primary_elected).",
-        _failover(0, 1),
+        _build_failover_measure(0, 1),
         statistics=True,
         label="RDS failover until election",
         category="duration",
@@ -330,7 +342,7 @@ METRICS: tuple[Metric, ...] = (
         "rds.failover_promotion_s",
         "s",
         "Part of rds.failover_s in which the new primary applies what it has (from rds.primary_elected).",
-        _failover(1, 2),
+        _build_failover_measure(1, 2),
         statistics=True,
         label="RDS promotion after election",
         category="duration",
@@ -342,7 +354,7 @@ METRICS: tuple[Metric, ...] = (
         "Time from each commit after the warm-up until each read replica had applied it (rds.commit_answered, "
         "rds.replica_applied). A commit that a replica had not applied counts with the time until the end of the run. "
         "Without commits there is no lag.",
-        _lag,
+        _measure_lag,
         statistics=True,
         label="RDS replica lag",
         category="duration",
@@ -390,7 +402,7 @@ METRICS: tuple[Metric, ...] = (
         category="failure",
         better="lower",
     ),
-    *overload_metrics("rds", "RDS", _TRANSACTION),
+    *create_overload_metrics("rds", "RDS", _TRANSACTION),
     Metric(
         "rds.cache_hits_ratio",
         "ratio",
@@ -405,7 +417,9 @@ METRICS: tuple[Metric, ...] = (
 
 
 def _count_cached_pages(run: MeasuredRun) -> int:
-    return int(max((database.storage.buffer for database in run.config(RdsConfig).databases), default=0) // PAGE_BYTES)
+    return int(
+        max((database.storage.buffer for database in run.get_config(RdsConfig).databases), default=0) // PAGE_BYTES
+    )
 
 
 LIMITATIONS = (declare_sample_limit("rds", _count_cached_pages),)

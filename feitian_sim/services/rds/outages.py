@@ -10,9 +10,9 @@ import numpy as np
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import Interval, merge_intervals
-from feitian_sim.kernel.measures.metric import Floats, Tables, rows
+from feitian_sim.kernel.measures.metric import Floats, Tables, select_rows
 from feitian_sim.runtime.decisions import iterate_facts
-from feitian_sim.services.ecs.metrics import unreachable_hosts
+from feitian_sim.services.ecs.metrics import collect_unreachable_intervals
 from feitian_sim.services.rds.ports import name_process
 
 _STOPPED = "rds.primary_stopped"
@@ -42,14 +42,14 @@ class _Term:
 
 def find_times_s(tables: Tables, kind: str, database: str, **values: object) -> Floats:
     """Return the times of a database's facts of one kind whose columns have these ``values``."""
-    return rows(tables.columns(kind), database=database, **values).get("time_s", np.zeros(0))
+    return select_rows(tables.columns(kind), database=database, **values).get("time_s", np.zeros(0))
 
 
 def _list_interruptions(tables: Tables, *, member: str, boot: int, host: str) -> list[Interval]:
     """Return the intervals in which one boot of a member was paused, or its host was unreachable."""
-    changes = rows(tables.columns("ecs.guest_paused"), process=name_process(member), boot=boot)
+    changes = select_rows(tables.columns("ecs.guest_paused"), process=name_process(member), boot=boot)
     pauses = _pair_changes(changes.get("time_s", np.zeros(0)))
-    return merge_intervals([*pauses, *unreachable_hosts(tables).get(host, ())])
+    return merge_intervals([*pauses, *collect_unreachable_intervals(tables).get(host, ())])
 
 
 def _pair_changes(changes_s: Floats) -> list[Interval]:
@@ -65,7 +65,7 @@ def _clip(intervals: Iterable[Interval], from_s: float, until_s: float) -> list[
 
 def _list_terms(tables: Tables) -> Iterator[_Term]:
     """Yield the terms of the primaries that have served, database by database."""
-    for database in dict.fromkeys(tables.column(_LOCATED, "database").tolist()):
+    for database in dict.fromkeys(tables.read_column(_LOCATED, "database").tolist()):
         primaries = list(iterate_facts(tables, _LOCATED, database=database))
         for primary, successor in zip(primaries, [*primaries[1:], None], strict=True):
             ready_s = elected_s = math.inf
@@ -92,7 +92,7 @@ def _list_terms(tables: Tables) -> Iterator[_Term]:
             )
 
 
-def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
+def list_failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
     """Yield three times per failover: primary lost, successor elected, successor serving.
 
     A time is infinity if the event has not happened. The successor may be the same member in a new term.

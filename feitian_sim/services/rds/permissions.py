@@ -14,7 +14,7 @@ from feitian_sim.services.rds import messages as m
 CELL = "rds://cell/"
 
 
-def _database(message: Any) -> str:
+def _format_database_resource(message: Any) -> str:
     return f"{CELL}{message.database}"
 
 
@@ -26,10 +26,10 @@ def _redo(message: Any) -> str:
 OPERATE = Need("admin", f"{CELL}.agents")
 
 NEEDS: dict[type, Need] = {
-    m.Execute: Need("write", _database),
-    m.RollBack: Need("write", _database),
-    m.GetCommitStatus: Need("write", _database),
-    m.ReadRows: Need("read", _database),
+    m.Execute: Need("write", _format_database_resource),
+    m.RollBack: Need("write", _format_database_resource),
+    m.GetCommitStatus: Need("write", _format_database_resource),
+    m.ReadRows: Need("read", _format_database_resource),
     m.Follow: Need("write", _redo),
     m.AppendRedo: Need("write", _redo),
     m.CopyPages: Need("write", _redo),

@@ -13,7 +13,7 @@ REPLICA_ROLE = "rds.replica"
 
 
 @cache
-def agent_at(machine: str) -> str:
+def format_agent_address(machine: str) -> str:
     """The address of the agent on a machine."""
     return f"tcp://{machine}:{AGENT_PORT}"
 

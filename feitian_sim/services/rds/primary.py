@@ -22,7 +22,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.commit_gate import CommitGate
 from feitian_sim.services.rds.engine.disk import DiskClosed
-from feitian_sim.services.rds.engine.epochs import common_lsn
+from feitian_sim.services.rds.engine.epochs import compute_common_lsn
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.engine.transactions import COMMITS, Transaction, Transactions
 from feitian_sim.services.rds.errors import DEADLOCK, READ_ONLY, SERVER_LOST, RdsError
@@ -151,7 +151,7 @@ class Primary:
             for statement in message.statements:
                 result = yield from self._transactions.execute(transaction, statement)
                 results.append(result)
-                rows_bytes += self._storage.rows_bytes(statement.table, result)
+                rows_bytes += self._storage.compute_result_bytes(statement.table, result)
             if message.commit:
                 yield from self._commit(transaction)
         except DiskClosed as error:
@@ -285,8 +285,8 @@ class Primary:
             self._boots[message.member] = message.boot
             self._links.pop(message.member, None)
         log = self._storage.log
-        common = common_lsn(log.epochs, log.durable_lsn, message.epochs, message.last_lsn)
-        is_kept = log.since(common) is not None
+        common = compute_common_lsn(log.epochs, log.durable_lsn, message.epochs, message.last_lsn)
+        is_kept = log.list_durable_after(common) is not None
         # Without the records that arrive while it catches up, the follower would have to copy pages again and again.
         log.keep_after(message.member, common if is_kept else log.last_lsn, self._retained_until_ns)
         call.reply(m.Followed(self.epoch, common, is_kept))
@@ -318,7 +318,7 @@ class Primary:
         storage = self._storage
         storage.log.keep_for(message.member, self._retained_until_ns)
         first_lsn = storage.applied_lsn
-        images = yield from storage.pool.images(message.first, message.count)
+        images = yield from storage.pool.read_images(message.first, message.count)
         if message.is_replica and self.gate.committed_lsn < first_lsn:
             # The replica takes the records up to first_lsn as committed, and a later primary may not have them.
             committed = CallEvent(self._sim)
@@ -354,7 +354,7 @@ class Primary:
         log = self._storage.log
         end_lsn = self.gate.committed_lsn if link.is_replica else log.durable_lsn
         if link.sent_lsn < end_lsn and not link.is_window_full:
-            records = log.since(link.sent_lsn)
+            records = log.list_durable_after(link.sent_lsn)
             if records is None:
                 del self._links[link.name]
                 return

@@ -76,7 +76,7 @@ class DatabaseProgram:
                 return
             has_lost_data = local_disks.are_replacements
         else:
-            devices = {device: vm.disk(device) for device in settings.disks}
+            devices = {device: vm.get_disk(device) for device in settings.disks}
         self._members[vm.owner] = Member(
             instance=incarnation,
             settings=settings,
@@ -117,16 +117,16 @@ class DatabaseProgram:
                 latest[member.name] = member
         return list(latest.values())
 
-    def primary_of(self, database: str) -> Member | None:
+    def find_primary(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""
         members = self._members.values()
         return next((member for member in members if member.database.name == database and member.is_primary), None)
 
-    def standbys_of(self, database: str) -> list[Member]:
+    def list_standbys(self, database: str) -> list[Member]:
         """The running standbys of a database."""
         return [member for member in self.members if member.database.name == database and member.is_standby]
 
-    def replicas_of(self, database: str) -> list[Member]:
+    def list_replicas(self, database: str) -> list[Member]:
         """The running read replicas of a database."""
         return [member for member in self.members if member.database.name == database and member.is_replica]
 
@@ -134,10 +134,10 @@ class DatabaseProgram:
         """Return the database servers that run on a machine."""
         return [member for member in self._members.values() if member.instance.machine is machine]
 
-    def lag_ns_on(self, machine: Machine) -> int:
+    def compute_max_lag_ns(self, machine: Machine) -> int:
         """Return the largest replication lag among the followers on a machine; 0 if it hosts none."""
         return max([member.lag_ns or 0 for member in self.on(machine)], default=0)
 
-    def alone_on(self, machine: Machine) -> int:
+    def count_unreplicated(self, machine: Machine) -> int:
         """Count the primaries on a machine that acknowledge commits without their configured standby."""
         return len([member for member in self.on(machine) if member.is_unreplicated])

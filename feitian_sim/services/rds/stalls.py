@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.kernel import SECOND, Stalled, silent_since_s
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel import SECOND, Stalled, compute_stall_cutoff_s
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 
 
 def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """The databases whose primary has never served."""
-    requested, before_s = tables.columns("rds.database_requested"), silent_since_s(tables)
+    requested, before_s = tables.columns("rds.database_requested"), compute_stall_cutoff_s(tables)
     if not requested:
         return
-    served = dict.fromkeys(tables.column("rds.primary_ready", "database").tolist())
+    served = dict.fromkeys(tables.read_column("rds.primary_ready", "database").tolist())
     for name, since_s in zip(requested["database"].tolist(), requested["time_s"].tolist(), strict=True):
-        cause = next((text for kind in _REASONS if (text := _last_error(tables, kind, name))), "")
+        cause = next((text for kind in _REASONS if (text := _find_last_error(tables, kind, name))), "")
         if name not in served and (since_s < before_s or cause):
             reason = cause or "no primary serves it"
             yield Stalled("rds", f"database ({name})", 1, round(since_s * SECOND), reason)
@@ -25,6 +25,6 @@ def find_stalls(tables: Tables) -> Iterator[Stalled]:
 _REASONS = ("rds.restore_failed", "rds.instance_rejected")
 
 
-def _last_error(tables: Tables, kind: str, name: str) -> str:
-    found = rows(tables.columns(kind), database=name)
-    return str(found["text"][-1]) if found and len(found["text"]) else ""
+def _find_last_error(tables: Tables, kind: str, name: str) -> str:
+    error_rows = select_rows(tables.columns(kind), database=name)
+    return str(error_rows["text"][-1]) if error_rows and len(error_rows["text"]) else ""

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
-from feitian_sim.runtime.summary import SummaryRow, after_faults, if_positive, loss
+from feitian_sim.runtime.summary import SummaryRow, show_after_faults, show_if_positive, show_loss
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
 
 
@@ -76,7 +76,7 @@ RDS = Subsystem(
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),
     error_codes="feitian_sim.services.rds.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.rds.messages:error_codes_in",
+    error_codes_in="feitian_sim.services.rds.messages:list_error_codes",
     health="feitian_sim.services.rds.health:inspect",
     decisions="feitian_sim.services.rds.catch_up:describe_decisions",
     periods="feitian_sim.services.rds.outages:list_periods",
@@ -84,10 +84,10 @@ RDS = Subsystem(
     summary=(
         SummaryRow("rds.outage_s.max", "Longest database outage"),
         SummaryRow("rds.failover_s.max", "Longest failover time"),
-        after_faults("rds.longest_commit_pause_s", "Longest time without a commit"),
-        if_positive("rds.unreplicated_commits_count", "Commits without a second copy"),
-        loss("rds.lost_transactions_count", "Committed transactions lost"),
+        show_after_faults("rds.longest_commit_pause_s", "Longest time without a commit"),
+        show_if_positive("rds.unreplicated_commits_count", "Commits without a second copy"),
+        show_loss("rds.lost_transactions_count", "Committed transactions lost"),
     ),
     build="feitian_sim.services.rds.wiring:build",
-    invariants="feitian_sim.services.rds.invariants:invariants",
+    invariants="feitian_sim.services.rds.invariants:create_invariants",
 )

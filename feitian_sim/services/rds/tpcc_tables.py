@@ -53,12 +53,12 @@ class _Rows:
             parts.append(part + first)
         return tuple(reversed(parts))
 
-    def row(self, key: Key) -> Row:
+    def build_row(self, key: Key) -> Row:
         """See :class:`FirstRows`."""
         return self.make(key)
 
 
-def customer_of(order: int) -> int:
+def compute_order_customer(order: int) -> int:
     """The customer of an initial order."""
     return order * _STRIDE % CUSTOMERS + 1
 
@@ -67,25 +67,29 @@ def _order_of(customer: int) -> int:
     return (customer - 1) * _STRIDE_BACK % CUSTOMERS or ORDERS
 
 
-def _item_price(item: int) -> int:
+def _compute_item_price(item: int) -> int:
     """Return an item's price in cents, between 1 and 100 dollars."""
     return 100 + item * 7907 % 9901
 
 
 def _order(key: Key) -> Row:
     order = int(key[2])
-    return {"customer": customer_of(order), "carrier": 0 if order >= FIRST_NEW else order % 10 + 1, "lines": _LINES}
+    return {
+        "customer": compute_order_customer(order),
+        "carrier": 0 if order >= FIRST_NEW else order % 10 + 1,
+        "lines": _LINES,
+    }
 
 
-def _line(key: Key) -> Row:
+def _build_order_line(key: Key) -> Row:
     warehouse, district, order, line = map(int, key)
     number = ((warehouse * DISTRICTS + district) * ORDERS + order) * _LINES + line
     item = number * _ITEM_STRIDE % ITEMS + 1
     is_delivered = order < FIRST_NEW
-    return {"item": item, "amount": 0 if is_delivered else 5 * _item_price(item), "delivered": is_delivered}
+    return {"item": item, "amount": 0 if is_delivered else 5 * _compute_item_price(item), "delivered": is_delivered}
 
 
-def tpcc_tables(warehouses: int) -> tuple[Table, ...]:
+def build_tpcc_tables(warehouses: int) -> tuple[Table, ...]:
     """Return the nine TPC-C tables with their initial rows. Monetary values are in cents."""
     districts = (warehouses, DISTRICTS)
     return (
@@ -106,7 +110,7 @@ def tpcc_tables(warehouses: int) -> tuple[Table, ...]:
         Table("history", 46),
         Table("new_order", 8, _Rows((*districts, ORDERS - FIRST_NEW + 1), lambda _: {}, (1, 1, FIRST_NEW))),
         Table("orders", 24, _Rows((*districts, ORDERS), _order)),
-        Table("order_line", 54, _Rows((*districts, ORDERS, _LINES), _line)),
-        Table("item", 82, _Rows((ITEMS,), lambda key: {"price": _item_price(int(key[0]))})),
+        Table("order_line", 54, _Rows((*districts, ORDERS, _LINES), _build_order_line)),
+        Table("item", 82, _Rows((ITEMS,), lambda key: {"price": _compute_item_price(int(key[0]))})),
         Table("stock", 306, _Rows((warehouses, ITEMS), lambda key: {"quantity": 10 + int(key[1]) % 91, "orders": 0})),
     )

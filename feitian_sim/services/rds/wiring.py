@@ -21,10 +21,10 @@ from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.services.rds.agent import DatabaseAgent, vacate
 from feitian_sim.services.rds.backups import BackupStore
 from feitian_sim.services.rds.client import DatabaseClient
-from feitian_sim.services.rds.config import DatabaseConfig, RdsClientConfig, RdsConfig, origin_of
-from feitian_sim.services.rds.datasets import tables_of
-from feitian_sim.services.rds.instances import DatabaseInstances, instances_of
-from feitian_sim.services.rds.lease import replicas_of, service_of
+from feitian_sim.services.rds.config import DatabaseConfig, RdsClientConfig, RdsConfig, resolve_origin
+from feitian_sim.services.rds.datasets import build_initial_tables
+from feitian_sim.services.rds.instances import DatabaseInstances, build_member_instances
+from feitian_sim.services.rds.lease import format_primary_service, format_replicas_service
 from feitian_sim.services.rds.ports import AGENT_PORT, AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
 from feitian_sim.services.rds.replication_paths import ReplicationPaths
 from feitian_sim.services.rds.server import ROLE, DatabaseProgram
@@ -47,40 +47,44 @@ class RdsCell:
         members = {
             instance.name: instance.settings
             for database in config.databases
-            for instance in instances_of(database, config.databases)
+            for instance in build_member_instances(database, config.databases)
         }
         #: What runs in the instances of all databases.
-        self.program = DatabaseProgram(members, None if oss is None else BackupStore(partial(self._objects_of, oss)))
+        self.program = DatabaseProgram(
+            members, None if oss is None else BackupStore(partial(self._create_object_client, oss))
+        )
         self.drains = DrainCommands(AGENT_ROLE, vacate)
         self._clients = 0
         self._ready = {database.name: Latch() for database in config.databases}
         for database in config.databases:
             is_complete = partial(self._is_complete, database)
             on_serving = partial(await_health, self._sim, is_complete, self._ready[database.name].open)
-            self.program.served[database.name].when_open(on_serving)
+            self.program.served[database.name].call_when_open(on_serving)
         self._row_bytes = {
-            database.name: {table.name: table.row_bytes for table in tables_of(origin_of(database, config.databases))}
+            database.name: {
+                table.name: table.row_bytes for table in build_initial_tables(resolve_origin(database, config.databases))
+            }
             for database in config.databases
         }
 
-    def when_ready(self, database: str, then: Callable[[], object]) -> None:
+    def call_when_ready(self, database: str, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as the database first has its primary, its standby in sync, and its read replicas."""
-        self._ready[database].when_open(then)
+        self._ready[database].call_when_open(then)
 
     def _is_complete(self, database: DatabaseConfig) -> bool:
-        primary = self.program.primary_of(database.name)
+        primary = self.program.find_primary(database.name)
         if primary is None:
             return False
         followers = [name for name, _ in database.members if name != primary.name]
-        are_listed = len(self._nuwa.list_addresses(replicas_of(database.name))) >= database.replicas
+        are_listed = len(self._nuwa.list_addresses(format_replicas_service(database.name))) >= database.replicas
         return are_listed and all(map(primary.replicates_to, followers))
 
-    def primary_machine(self) -> str | None:
+    def find_primary_machine(self) -> str | None:
         """Return the machine of the first database's primary, skipping databases that currently have none."""
-        found = (self.program.primary_of(database.name) for database in self.config.databases)
-        return next((member.instance.machine.name for member in found if member is not None), None)
+        primaries = (self.program.find_primary(database.name) for database in self.config.databases)
+        return next((member.instance.machine.name for member in primaries if member is not None), None)
 
-    def standby_machines(self) -> list[str]:
+    def list_standby_machines(self) -> list[str]:
         """Return the machines of :meth:`find_followers`."""
         return [process.machine.name for process in self.find_followers()]
 
@@ -94,18 +98,18 @@ class RdsCell:
         """Return the running processes of the members that have a role now, in one database or (None) in all."""
         processes: list[Daemon] = []
         for name in [database] if database else [configured.name for configured in self.config.databases]:
-            primary = self.program.primary_of(name)
+            primary = self.program.find_primary(name)
             members = {
                 PRIMARY_ROLE: [] if primary is None else [primary],
-                STANDBY_ROLE: self.program.standbys_of(name),
-                REPLICA_ROLE: self.program.replicas_of(name),
+                STANDBY_ROLE: self.program.list_standbys(name),
+                REPLICA_ROLE: self.program.list_replicas(name),
             }
             processes += [member.instance.process for member in members[role]]
         return processes
 
-    def _objects_of(self, oss: OssCell, instance: Incarnation) -> ObjectClient:
+    def _create_object_client(self, oss: OssCell, instance: Incarnation) -> ObjectClient:
         """Create the OSS client that a database VM uses for backups and restores."""
-        endpoint = instance.endpoint(_OBJECTS_PORT)
+        endpoint = instance.open_endpoint(_OBJECTS_PORT)
         # A process has a new client for each term as primary. Under one name, their requests would pass for retries.
         name = f"rds.{instance.id}.{endpoint.identity}"
         resolver = self._nuwa.agent(endpoint.machine).resolver
@@ -115,21 +119,21 @@ class RdsCell:
         """Create a client process on a machine. ``load`` names the load that its transactions belong to."""
         self._clients += 1
         owner, port = self._sim.owner(f"rds.client.{name}"), _FIRST_CLIENT_PORT + self._clients
-        endpoint = self._kuafu.endpoint(owner, machine, port, self._identities.user(name))
-        return self.client_of(endpoint, database, name, load)
+        endpoint = self._kuafu.open_endpoint(owner, machine, port, self._identities.issue_for_user(name))
+        return self.create_client_for(endpoint, database, name, load)
 
-    def client_of(
+    def create_client_for(
         self, endpoint: Endpoint, database: str, name: str, load: str = "", config: RdsClientConfig | None = None
     ) -> DatabaseClient:
         """A client for the process that has this endpoint. ``config``: by default that of the scenario."""
         resolver = self._nuwa.agent(endpoint.machine).resolver
-        finder = LeaderFinder(endpoint, LeaderDirectory(resolver, service_of(database)))
+        finder = LeaderFinder(endpoint, LeaderDirectory(resolver, format_primary_service(database)))
         replicas: list[tuple[str, ...]] = [()]
 
         def learn(addresses: tuple[str, ...]) -> None:
             replicas[0] = addresses
 
-        resolver.follow(replicas_of(database), learn, endpoint.owner)
+        resolver.follow(format_replicas_service(database), learn, endpoint.owner)
         return DatabaseClient(
             self._sim,
             endpoint,
@@ -152,15 +156,15 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
     machine = context.datacenter.setup_machine
     context.at_start.append(lambda: instances.start(ecs.client(machine, "rds", name="rds.setup")))
 
-    def agent(machine: Machine, _: int) -> DatabaseAgent:
+    def create_agent(machine: Machine, _: int) -> DatabaseAgent:
         process = ServerProcess(context.kuafu, context.identities, machine, AGENT_ROLE, AGENT_PORT)
         return DatabaseAgent(process, cell.program)
 
-    context.servers(AGENT_ROLE, agent)
-    context.leaders[AGENT_ROLE] = cell.primary_machine
+    context.servers(AGENT_ROLE, create_agent)
+    context.leaders[AGENT_ROLE] = cell.find_primary_machine
     if all(database.local_disk for database in config.databases if database.restore is None):
         context.pinned_roles.append(AGENT_ROLE)
-    context.standbys[AGENT_ROLE] = cell.standby_machines
+    context.standbys[AGENT_ROLE] = cell.list_standby_machines
     for role in (PRIMARY_ROLE, STANDBY_ROLE, REPLICA_ROLE):
         context.guest_finders["role", role] = partial(cell.find_processes, role)
     context.guest_finders["leader", AGENT_ROLE] = lambda _: cell.find_processes(PRIMARY_ROLE, None)[:1]

@@ -66,12 +66,12 @@ class DashboardHistory:
         finder.call(
             requested,
             self.config.deadline,
-            lambda reply: ended("ok", _result(reply)),
+            lambda reply: ended("ok", _format_result(reply)),
             lambda error: ended("fail", error.kind),
         )
 
 
-def _result(reply: MetricOverTime | AlarmsFiring) -> str:
+def _format_result(reply: MetricOverTime | AlarmsFiring) -> str:
     if isinstance(reply, AlarmsFiring):
         return str(len(reply.alarms))
     times_ns = [time_ns for time_ns, value in zip(reply.times_ns, reply.values, strict=True) if not isnan(value)]

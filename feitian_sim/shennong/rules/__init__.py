@@ -42,7 +42,7 @@ class OwnRule(RuleOptions):
     kind: str = Field(pattern=r"\.py:", description="The class, a subclass of Rule, as file.py:Class.")
 
 
-def _form(value: Any) -> str | None:
+def _get_discriminator(value: Any) -> str | None:
     """Return the discriminator tag that selects a rule's configuration class."""
     kind = value.get("kind") if isinstance(value, Mapping) else getattr(value, "kind", None)
     return _OWN if isinstance(kind, str) and ".py:" in kind else kind
@@ -53,10 +53,10 @@ if TYPE_CHECKING:
 else:
     _TAGGED = (Annotated[made, Tag(kind)] for kind, made in {**RULES, _OWN: OwnRule}.items())
     #: Any rule of a scenario, discriminated by ``kind``.
-    RuleConfig = Annotated[Union[tuple(_TAGGED)], Discriminator(_form)]  # noqa: UP007
+    RuleConfig = Annotated[Union[tuple(_TAGGED)], Discriminator(_get_discriminator)]  # noqa: UP007
 
 
-def rules_in_force(
+def build_active_rules(
     configured: Sequence[RuleOptions], own: Callable[[str], Any], rule_set: str | None = None
 ) -> list[Rule]:
     """Return the scenario's rules that belong to ``rule_set`` or to no set.

@@ -14,7 +14,7 @@ from typing import Annotated, Literal
 import numpy as np
 from pydantic import Field
 
-from feitian_sim.kernel import SECOND, Duration, written
+from feitian_sim.kernel import SECOND, Duration, mark_as_text
 from feitian_sim.kernel.portable_math import log, normal_quantiles, normal_tail_logs, power
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
@@ -38,7 +38,7 @@ class AccrualRule(Rule):
         description="Intervals that must be known before a subject is scored (count); default 3. Source: own assumption.",
     )
     min_std_deviation: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="Minimum standard deviation of the intervals, in time units; default 100ms. Source: "
         "min-std-deviation of Akka's PhiAccrualFailureDetector.",
@@ -68,22 +68,22 @@ class PhiAccrual:
 
     def phi(self, silences_ns: Sequence[int] | Ints) -> Floats:
         """Return phi for each row after its silence."""
-        mean_s, deviation_s = self._moments()
+        mean_s, deviation_s = self._compute_moments()
         beyond = (np.asarray(silences_ns) / SECOND - self._intervals.mean) / deviation_s
         return np.where(np.isnan(mean_s), np.nan, normal_tail_logs(beyond) / -log(10.0))
 
     def silence_ns(self, phi: float) -> Floats:
         """Return for each row the silence at which it reaches ``phi``. Raises ValueError unless 0 < phi <= 300."""
-        mean_s, deviation_s = self._moments()
-        return (mean_s + _deviations(phi) * deviation_s) * SECOND
+        mean_s, deviation_s = self._compute_moments()
+        return (mean_s + _convert_phi_to_deviations(phi) * deviation_s) * SECOND
 
-    def _moments(self) -> tuple[Floats, Floats]:
+    def _compute_moments(self) -> tuple[Floats, Floats]:
         past = self._intervals
         return np.where(past.count >= self._samples, past.mean, np.nan), np.maximum(past.deviation, self._min_deviation_s)
 
 
 @cache
-def _deviations(phi: float) -> float:
+def _convert_phi_to_deviations(phi: float) -> float:
     if not 0 < phi <= 300:
         raise ValueError(f"phi must be above 0 and at most 300; found {phi}")
     return -float(normal_quantiles(np.array([power(10.0, -phi)]))[0])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
-from feitian_sim.shennong.rules.rule import Rule, quantity, unit_of
+from feitian_sim.shennong.rules.rule import Rule, infer_unit, parse_signed_quantity
 
 #: Noise floor by the suffix of a metric's name, in its unit. Source: own assumption, by how much machines differ without
 #: a fault: 0.1 ms, 1 %, 10 MB, 1 MB/s, a tenth of a core, a count of one.
@@ -31,11 +31,11 @@ class ComparisonRule(Rule):
     def noise_level(self) -> float:
         """The noise floor, in the metric's unit. Raises ValueError if ``noise`` is given in another unit."""
         if self.noise is not None:
-            return quantity(self.noise, unit_of(self.metric), "noise")
+            return parse_signed_quantity(self.noise, infer_unit(self.metric), "noise")
         return next((noise for end, noise in _NOISE.items() if self.metric.endswith(end)), 0.0)
 
     @model_validator(mode="after")
-    def _noise_has_a_unit(self) -> ComparisonRule:
+    def _check_noise_not_negative(self) -> ComparisonRule:
         if self.noise_level < 0:
             raise ValueError(f"noise is a difference, which is not negative; found {self.noise}")
         return self

@@ -74,7 +74,7 @@ class _Regression:
         values, load = seen.values
         scores = np.full(len(values), np.nan)
         rows = np.flatnonzero((values > 0) & ~np.isnan(load))
-        codes = self._groups.codes(seen.subjects)[rows]
+        codes = self._groups.assign_group_numbers(seen.subjects)[rows]
         is_known = np.bincount(codes, minlength=1)[codes] >= self._rule.count
         rows, codes = rows[is_known], codes[is_known]
         if len(rows):

@@ -19,31 +19,32 @@ class PeerGroups:
         self._subjects: Subjects | None = None
         self._codes: Ints = np.zeros(0, dtype=np.int64)
 
-    def codes(self, subjects: Subjects) -> Ints:
+    def assign_group_numbers(self, subjects: Subjects) -> Ints:
         """Return the peer group number of each monitored entity."""
         if subjects is not self._subjects:
             self._subjects = subjects
             kinds = subjects.kinds or ("",) * len(subjects)
-            _, self._codes = number_keys(zip(subjects.roles, kinds, strict=True))
+            _, self._codes = factorize_keys(zip(subjects.roles, kinds, strict=True))
         return self._codes
 
 
-def number_keys(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
+def factorize_keys(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
     """Return the distinct keys in order of first appearance, and each input key's index in that list."""
-    found: dict[Key, int] = {}
-    codes = np.array([found.setdefault(key, len(found)) for key in keys], dtype=np.int64)
-    return list(found), codes
+    code_by_key: dict[Key, int] = {}
+    codes = np.array([code_by_key.setdefault(key, len(code_by_key)) for key in keys], dtype=np.int64)
+    return list(code_by_key), codes
 
 
-def medians(values: Floats, codes: Ints) -> tuple[Floats, Ints]:
+def compute_group_medians(values: Floats, codes: Ints) -> tuple[Floats, Ints]:
     """For each value, return its peer group's median and number of values, ignoring NaN."""
     order = np.lexsort((values, codes))
-    there = np.bincount(codes, weights=~np.isnan(values)).astype(np.int64)
+    known_counts = np.bincount(codes, weights=~np.isnan(values)).astype(np.int64)
     sizes = np.bincount(codes)
     first = np.cumsum(sizes) - sizes
     ranked = values[order]
     low, high = (
-        ranked[np.minimum(first + np.maximum(place, 0), len(ranked) - 1)] for place in ((there - 1) // 2, there // 2)
+        ranked[np.minimum(first + np.maximum(place, 0), len(ranked) - 1)]
+        for place in ((known_counts - 1) // 2, known_counts // 2)
     )
-    middle = np.where(there > 0, (low + high) / 2, np.nan)
-    return middle[codes], there[codes]
+    middle = np.where(known_counts > 0, (low + high) / 2, np.nan)
+    return middle[codes], known_counts[codes]

@@ -8,7 +8,7 @@ import numpy as np
 from pydantic import Field
 
 from feitian_sim.shennong.rules.comparison import ComparisonRule
-from feitian_sim.shennong.rules.peer_groups import PeerGroups, medians
+from feitian_sim.shennong.rules.peer_groups import PeerGroups, compute_group_medians
 from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen
 from feitian_sim.shennong.rules.windows import WindowedRule
 
@@ -53,12 +53,12 @@ class _Comparison:
         self._groups = PeerGroups()
 
     def scores(self, seen: Seen) -> Floats:
-        (values,), codes, rule = seen.values, self._groups.codes(seen.subjects), self._rule
-        middle, there = medians(values, codes)
+        (values,), codes, rule = seen.values, self._groups.assign_group_numbers(seen.subjects), self._rule
+        middle, there = compute_group_medians(values, codes)
         distance, scale = values, middle
         if rule.measure == "distance":
             distance = values - middle if rule.signed else np.abs(values - middle)
-            scale = _NORMAL * medians(np.abs(values - middle), codes)[0]
+            scale = _NORMAL * compute_group_medians(np.abs(values - middle), codes)[0]
         scale = np.maximum(scale, self._noise)
         is_known = (there >= rule.count) & (scale > 0)
         return np.where(is_known, distance / np.where(is_known, scale, 1.0), np.nan)

@@ -9,7 +9,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration
 from feitian_sim.kernel.settings.marks import Recovery
-from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, pad_rows, unit_of
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, infer_unit, pad_rows
 from feitian_sim.shennong.rules.windows import SlidingWindow
 
 _PER_SECOND = {"B": "B/s", "": "per_s", "ratio": "per_s"}
@@ -35,7 +35,7 @@ class RateRule(Rule):
     @property
     def unit(self) -> str:
         """Unit of the metric, per second."""
-        return _PER_SECOND.get(unit_of(self.metric), "")
+        return _PER_SECOND.get(infer_unit(self.metric), "")
 
     def evaluator(self) -> RuleEvaluator:
         """Return an evaluator that remembers the earlier samples of each monitored entity."""

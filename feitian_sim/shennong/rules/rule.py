@@ -16,7 +16,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import parse_value
 
@@ -100,13 +100,13 @@ class RuleOptions(StrictModel):
     )
     for_: Annotated[Duration, Acts.DELAY] = Field(
         alias="for",
-        default=written("0s"),
+        default=mark_as_text("0s"),
         ge=0,
         description="Time for which the condition must have held before the alarm fires, in time units; default 0s. "
         "Source: as `for` of Prometheus' alerting rules.",
     )
     stale_after: Annotated[Duration, Recovery.INDEPENDENT] = Field(
-        default=written("5m"),
+        default=mark_as_text("5m"),
         gt=0,
         description="Time after which a subject without a score is no longer in the condition, in time units; default "
         "5m. Source: Prometheus, whose series are stale after 5 minutes (query.lookback-delta).",
@@ -194,8 +194,8 @@ class Rule(RuleOptions):
         """
         given = self.above if self.above is not None else self.below
         assert given is not None, f"{self.name} has no limit"
-        limit = quantity(given, self.unit, "above" if self.above is not None else "below")
-        return limit, limit if self.clear is None else quantity(self.clear, self.unit, "clear")
+        limit = parse_signed_quantity(given, self.unit, "above" if self.above is not None else "below")
+        return limit, limit if self.clear is None else parse_signed_quantity(self.clear, self.unit, "clear")
 
     @model_validator(mode="after")
     def _check_limits(self) -> Rule:
@@ -208,13 +208,13 @@ class Rule(RuleOptions):
         return self
 
 
-def unit_of(metric: str) -> str:
+def infer_unit(metric: str) -> str:
     """The unit of a metric, from the suffix of its name."""
     ends = {"_bytes_per_s": "B/s", "_per_s": "per_s", "_bytes": "B", "_s": "s", "_ratio": "ratio"}
     return next((unit for end, unit in ends.items() if metric.endswith(end)), "")
 
 
-def quantity(given: float | str, unit: str, key: str) -> float:
+def parse_signed_quantity(given: float | str, unit: str, key: str) -> float:
     """Parse a quantity from a scenario into ``unit``. Raises ValueError, naming ``key``, if it is invalid."""
     text = str(given).strip().removesuffix(".0")
     # Times and sizes have no sign, but a clock can be behind.

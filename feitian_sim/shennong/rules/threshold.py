@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen, unit_of
+from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen, infer_unit
 from feitian_sim.shennong.rules.windows import WindowedRule
 
 
@@ -16,7 +16,7 @@ class ThresholdRule(WindowedRule):
     @property
     def unit(self) -> str:
         """Unit of the metric."""
-        return unit_of(self.metric)
+        return infer_unit(self.metric)
 
     def evaluator(self) -> RuleEvaluator:
         """Return an evaluator whose only state is the window."""

@@ -9,7 +9,7 @@ from pydantic import Field
 from feitian_sim.kernel import (
     Duration,
     DurationDistribution,
-    written,
+    mark_as_text,
 )
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import LoadScope
@@ -27,7 +27,7 @@ class FlowsLoad(Load):
         "--data DIR or $FEITIAN_DATA."
     )
     offset: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Time of the trace (start_s) at which the load starts; earlier flows are left out. Default 0s.",
     )
 
@@ -48,4 +48,4 @@ class RequestsLoad(ShapedLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return scope.machine_problems(self.machine)
+        return scope.list_machine_problems(self.machine)

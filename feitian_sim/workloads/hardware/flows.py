@@ -10,7 +10,7 @@ from feitian_sim.workloads.facts import RequestEnded
 from feitian_sim.workloads.hardware.config import FlowsLoad
 from feitian_sim.workloads.hardware.facts import FlowFailed, FlowFinished
 from feitian_sim.workloads.hardware.flow_rows import FlowRow, read_flows
-from feitian_sim.workloads.trace_span import outside_the_run
+from feitian_sim.workloads.trace_span import describe_trace_outside_run
 
 
 class FlowReplay:
@@ -41,7 +41,7 @@ class FlowReplay:
         end_ns = context.duration_ns
         if end_ns is not None and not any(self._start_ns(flow) < end_ns for flow in self._flows):
             times_ns = sorted(flow.start_ns for flow in flows)
-            where = outside_the_run(times_ns, self.config.offset, self.config.start, end_ns, "offset")
+            where = describe_trace_outside_run(times_ns, self.config.offset, self.config.start, end_ns, "offset")
             raise ScenarioError(f"{path}: none of its {len(flows)} flows starts in this run: {where}")
 
     def _start_ns(self, flow: FlowRow) -> int:

@@ -64,7 +64,7 @@ class RequestQueue:
     def _schedule(self) -> None:
         if self._limit_reached:
             return
-        time_ns = self._arrivals.next_ns(self.config.stop)
+        time_ns = self._arrivals.advance_to_next_ns(self.config.stop)
         if time_ns is not None:
             self._sim.call_at(time_ns, self._on_arrival)
 
@@ -104,7 +104,7 @@ class RequestQueue:
 
     def _emit_open(self) -> None:
         """Report the unfinished requests at the end of the run: lost in a crash, running on a CPU, or queued."""
-        on_core, waiting = self._machine.cpu.jobs_of(self._owner)
+        on_core, waiting = self._machine.cpu.count_jobs(self._owner)
         lost = len(self._open) - on_core - waiting
         for place, arrived_ns in enumerate(self._open.values()):
             what = "service" if lost <= place < lost + on_core else "wait"

@@ -6,7 +6,7 @@ from typing import ClassVar, Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import DurationDistribution, written
+from feitian_sim.kernel import DurationDistribution, mark_as_text
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
@@ -28,9 +28,9 @@ class InvalidRequestsLoad(Load):
         description="Requests that are drawn from the service's table, each once (count); default all.",
     )
     think: DurationDistribution = Field(
-        default=written("500ms"), description="Pause before each request; default 500ms. Source: chosen."
+        default=mark_as_text("500ms"), description="Pause before each request; default 500ms. Source: chosen."
     )
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return scope.subsystem_problems(self.service)
+        return scope.list_subsystem_problems(self.service)

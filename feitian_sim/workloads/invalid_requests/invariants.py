@@ -96,7 +96,7 @@ class EndsInTime(Invariant):
 
     def _is_excused(self, key: str) -> bool:
         """Return whether no protocol could finish this work."""
-        return bool(self._recoverable.rejection_reason())
+        return bool(self._recoverable.explain_rejection())
 
 
 class RejectionsArrive(EndsInTime):
@@ -150,7 +150,7 @@ class VacatingEnds(EndsInTime):
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
 
 
-def invariants(context: InvariantContext) -> list[Invariant]:
+def create_invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of invalid requests and of maintenance."""
     safety: list[Invariant] = [InvalidRequestsAreRejected(), RejectionsLeaveNothing()]
     if context.core is None:

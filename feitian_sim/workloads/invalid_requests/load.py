@@ -38,7 +38,7 @@ class InvalidRequests:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._tenant.when_ready, lambda: self._sim.process(self._run()))
+        self._sim.call_at(self.config.start, self._tenant.call_when_ready, lambda: self._sim.process(self._run()))
 
     def check(self) -> list[str]:
         """Return no errors: the invariants check the answers. See :class:`RunningLoad`."""
@@ -47,7 +47,7 @@ class InvalidRequests:
     def _run(self) -> Steps:
         tenant = self._tenant
         made = yield from self._retry_until_decided("make the fixture", tenant.make, lambda _: False)
-        left = list(tenant.requests())
+        left = list(tenant.list_requests())
         for _ in range(min(len(left), self.config.requests or len(left))):
             yield self._sim.timeout(self.config.think.sample(self._pauses))
             yield from self._send(left.pop(self._choices.integer(len(left))))

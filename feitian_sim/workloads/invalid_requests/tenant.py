@@ -31,7 +31,7 @@ class InvalidRequest:
     reads_replica: bool = False
 
 
-def wrong(
+def build_invalid_request(
     name: str, expected: str, send: Callable[..., Steps], *args: Any, undecided: tuple[str, ...] = ()
 ) -> InvalidRequest:
     """Build a :class:`InvalidRequest` that calls ``send(*args)``."""
@@ -53,11 +53,11 @@ class Tenant(ABC):
         self._names = 0
 
     @abstractmethod
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as the service is ready."""
 
     @abstractmethod
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """Yield the invalid requests that apply under the scenario's settings. Called after :meth:`make`."""
 
     @abstractmethod
@@ -72,22 +72,24 @@ class Tenant(ABC):
         """Clean up any resources that would disturb other invariants."""
         yield from ()
 
-    def new_name(self) -> str:
+    def allocate_name(self) -> str:
         """Return a new unique name, for a resource or a request token."""
         self._names += 1
         return f"{self.name}-{self._names}"
 
-    def endpoint(self, user: str) -> Endpoint:
+    def create_endpoint(self, user: str) -> Endpoint:
         """The endpoint of a new client process of a user."""
-        return self.context.endpoints(self.new_name(), 1, user)[0]
+        return self.context.endpoints(self.allocate_name(), 1, user)[0]
 
-    def operator_endpoint(self) -> Endpoint:
+    def create_operator_endpoint(self) -> Endpoint:
         """Create an endpoint for the cluster operator, who has no permission on tenants' resources."""
-        context, owner = self.context, self.sim.owner(f"load.{self.new_name()}")
-        return context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), context.identities.operator())
+        context, owner = self.context, self.sim.owner(f"load.{self.allocate_name()}")
+        return context.kuafu.open_endpoint(
+            owner, context.client_machine(0), context.ports(1), context.identities.issue_for_operator()
+        )
 
 
-def error_of(steps: Steps) -> Generator[Any, Any, ServiceError | None]:
+def catch_error(steps: Steps) -> Generator[Any, Any, ServiceError | None]:
     """Run steps; returns the error that ended them, if any."""
     try:
         yield from steps

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel import Simulation, noop
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.facts import Operation
 from feitian_sim.nuwa.results import Answer
@@ -43,11 +43,11 @@ class NuwaClients:
         for path in self._paths:
             self._cell.make(path, self._value)
         self._owner = self._sim.owner(f"load.{self.name}")
-        closed = config.client_count(len(context.datacenter.machines))
+        closed = config.count_clients(len(context.datacenter.machines))
         self._count = closed or config.sessions
         self._clients: list[NuwaClient] = []
         self._choices = [context.stream(self.name, f"client-{number}", "choice") for number in range(self._count)]
-        self._ops, self._bounds = _bounds(config)
+        self._ops, self._bounds = _compute_cumulative_shares(config)
         self._driver = LoadDriver(
             context,
             self.name,
@@ -138,10 +138,10 @@ class NuwaClients:
         )
 
 
-def _bounds(config: NuwaLoad) -> tuple[tuple[str, ...], tuple[float, ...]]:
+def _compute_cumulative_shares(config: NuwaLoad) -> tuple[tuple[str, ...], tuple[float, ...]]:
     """Return the operation names and their cumulative probabilities."""
     weights = config.ratios.model_dump()
-    total, sums, running = plain_sum(weights.values()), [], 0.0
+    total, sums, running = sum_sequentially(weights.values()), [], 0.0
     for weight in weights.values():
         running += weight
         sums.append(running / total)

@@ -6,22 +6,22 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Size, written
+from feitian_sim.kernel import Duration, Size, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad, find_script_problems
 from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import PacedLoad
 
 
 class NuwaRatios(OperationMix, OneValue):
     """Relative frequencies of the operations."""
 
-    get: float = weight("reads from the client's server")
-    linearizable_read: float = weight("linearizable reads from the leader")
-    put: float = weight("writes of existing files")
-    create: float = weight("new files with sequential names")
+    get: float = declare_weight("reads from the client's server")
+    linearizable_read: float = declare_weight("linearizable reads from the leader")
+    put: float = declare_weight("writes of existing files")
+    create: float = declare_weight("new files with sequential names")
 
     @model_validator(mode="after")
     def _check_weights(self) -> NuwaRatios:
@@ -53,7 +53,7 @@ class NuwaLoad(PacedLoad):
     )
     files: int = Field(default=1000, ge=1, description="Files that exist from the beginning (count); default 1000.")
     value_size: Size = Field(
-        default=written("1KiB"),
+        default=mark_as_text("1KiB"),
         ge=0,
         description="Size of each value, in size units; default 1KiB. Source: ZooKeeper, ATC 2010, sec. 5.1.",
     )
@@ -69,20 +69,22 @@ class NuwaLoad(PacedLoad):
 class NuwaHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of Nuwa operations."""
 
-    put: float = weight("writes of a file", 4)
-    cas: float = weight("writes on condition of the version seen last (compare-and-set)", 1)
-    create: float = weight("creations", 2)
-    delete: float = weight("deletions", 0.5)
-    linearizable_read: float = weight("linearizable reads from the leader", 3)
-    get: float = weight("reads from the client's own server", 1)
-    stat: float = weight("linearizable reads of the version", 0.5)
-    watch: float = weight("reads that set a watch", 0.5)
-    ephemeral: float = weight("creations of ephemeral files, deleted with the session", 0.5)
-    take: float = weight("takeovers of a shared ephemeral file: it is deleted, and created in the client's own session")
-    nested: float = weight("transactions of one to three changes in a small shared tree with a subdirectory")
-    browse: float = weight("reads of that tree, of every kind, that set a watch")
-    subscribe: float = weight("subscriptions to all changes below the load's directory")
-    close: float = weight("closings of the client's session, after which it opens another")
+    put: float = declare_weight("writes of a file", 4)
+    cas: float = declare_weight("writes on condition of the version seen last (compare-and-set)", 1)
+    create: float = declare_weight("creations", 2)
+    delete: float = declare_weight("deletions", 0.5)
+    linearizable_read: float = declare_weight("linearizable reads from the leader", 3)
+    get: float = declare_weight("reads from the client's own server", 1)
+    stat: float = declare_weight("linearizable reads of the version", 0.5)
+    watch: float = declare_weight("reads that set a watch", 0.5)
+    ephemeral: float = declare_weight("creations of ephemeral files, deleted with the session", 0.5)
+    take: float = declare_weight(
+        "takeovers of a shared ephemeral file: it is deleted, and created in the client's own session"
+    )
+    nested: float = declare_weight("transactions of one to three changes in a small shared tree with a subdirectory")
+    browse: float = declare_weight("reads of that tree, of every kind, that set a watch")
+    subscribe: float = declare_weight("subscriptions to all changes below the load's directory")
+    close: float = declare_weight("closings of the client's session, after which it opens another")
 
 
 class NuwaHistoryLoad(HistoryLoad):

@@ -12,7 +12,7 @@ from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, build_invalid_request
 
 _RIGHT, _WRONG = b"right", b"wrong"
 #: The largest value that is made to exceed a limit, in bytes.
@@ -33,14 +33,14 @@ class NuwaTenant(Tenant):
         self._cell.make(self._file, _RIGHT)
         self._client: NuwaClient | None = None
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         then()
 
     def _ensure_session(self) -> Generator[Any, Any, NuwaClient]:
         """Return a Nuwa client with a live session, creating a new one if the last session has ended."""
         if self._client is None or self._client.is_over:
-            name, opened = self.new_name(), self.sim.event()
+            name, opened = self.allocate_name(), self.sim.event()
             self._client = self._cell.client(
                 self.sim.owner(f"load.{name}"), self.context.client_machine(0), name, is_of_workload=True
             )
@@ -71,34 +71,48 @@ class NuwaTenant(Tenant):
         """Close the session."""
         (yield from self._ensure_session()).close()
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         request, directory, file = self._request, self._directory, self._file
         missing, put_and_delete = f"{directory}missing", (Put(file, _WRONG), Delete(file, version=7))
         yield from (
-            wrong("create a file named ..", "bad-path", request, "create", f"{directory}..", _WRONG),
-            wrong("create a file that exists", "exists", request, "create", file, _WRONG),
-            wrong("create a directory with the name of a file", "exists", request, "create", f"{file}/", b""),
-            wrong("create a file in a missing directory", "no-parent", request, "create", f"{missing}/file", _WRONG),
-            wrong("create a file below a file", "no-parent", request, "create", f"{file}/file", _WRONG),
-            wrong("create a directory with a value", "is-directory", request, "create", f"{missing}/", _WRONG),
-            wrong("create a file below an ephemeral file", "ephemeral-parent", self._create_below_ephemeral),
-            wrong("write to a directory", "is-directory", request, "put", directory, _WRONG),
-            wrong("write to a missing file", "no-node", request, "put", missing, _WRONG),
-            wrong("delete a directory with a file", "not-empty", request, "delete", directory),
-            wrong("list a file", "bad-request", request, "read", "names", file),
-            wrong("write a file and delete another version of it", "bad-version", request, "multi", put_and_delete),
-            wrong("create one file twice together", "exists", request, "multi", (Create(missing), Create(missing))),
+            build_invalid_request("create a file named ..", "bad-path", request, "create", f"{directory}..", _WRONG),
+            build_invalid_request("create a file that exists", "exists", request, "create", file, _WRONG),
+            build_invalid_request(
+                "create a directory with the name of a file", "exists", request, "create", f"{file}/", b""
+            ),
+            build_invalid_request(
+                "create a file in a missing directory", "no-parent", request, "create", f"{missing}/file", _WRONG
+            ),
+            build_invalid_request("create a file below a file", "no-parent", request, "create", f"{file}/file", _WRONG),
+            build_invalid_request(
+                "create a directory with a value", "is-directory", request, "create", f"{missing}/", _WRONG
+            ),
+            build_invalid_request(
+                "create a file below an ephemeral file", "ephemeral-parent", self._create_below_ephemeral
+            ),
+            build_invalid_request("write to a directory", "is-directory", request, "put", directory, _WRONG),
+            build_invalid_request("write to a missing file", "no-node", request, "put", missing, _WRONG),
+            build_invalid_request("delete a directory with a file", "not-empty", request, "delete", directory),
+            build_invalid_request("list a file", "bad-request", request, "read", "names", file),
+            build_invalid_request(
+                "write a file and delete another version of it", "bad-version", request, "multi", put_and_delete
+            ),
+            build_invalid_request(
+                "create one file twice together", "exists", request, "multi", (Create(missing), Create(missing))
+            ),
         )
         limits = {"a file": self._cell.config.value_limit, "a message": self.context.kuafu.config.max_message_size}
         for what, limit in limits.items():
             if limit <= _MAX_BYTES:
-                yield wrong(f"write more than {what} may have", "too-large", request, "put", file, bytes(limit + 1))
+                yield build_invalid_request(
+                    f"write more than {what} may have", "too-large", request, "put", file, bytes(limit + 1)
+                )
 
     def _create_below_ephemeral(self) -> Steps:
         """Try to create a file below an ephemeral file, using one session so that the parent still exists."""
         client = yield from self._ensure_session()
-        path = f"/{self.new_name()}"
+        path = f"/{self.allocate_name()}"
         for created in (path, f"{path}/file"):
             answer: Answer = yield client.wait(client.create, created, _WRONG, ephemeral=True)
             if not answer.ok:

@@ -6,7 +6,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.paced_config import Load
 
@@ -31,7 +31,7 @@ class LockLoad(Load):
         "not acquired: {kind: exponential, mean: 1s}. Default: all clients wait without limit.",
     )
     touch_every: Duration = Field(
-        default=written("100ms"),
+        default=mark_as_text("100ms"),
         gt=0,
         description="Interval at which the holder of a lock uses the protected resource over the network, in time "
         "units; default 100ms. Source: chosen, so that a resource is used several times while its lock is "

@@ -63,11 +63,11 @@ class LockClients:
             cell.make(directory)
         guardian = context.client_machines[-1]
         self._resources = [FencedResource() for _ in range(config.locks)]
-        endpoint = context.kuafu.endpoint(
+        endpoint = context.kuafu.open_endpoint(
             self._sim.owner(f"load.{self.name}.guarded"),
             guardian,
             context.ports(1),
-            context.identities.module("guarded", guardian.name),
+            context.identities.issue_for_module("guarded", guardian.name),
         )
         endpoint.serve(Touch, self._touch, TOUCH)
         self._clients: list[LockClient] = []
@@ -83,8 +83,8 @@ class LockClients:
                 first=number,
                 is_of_workload=True,
             )
-            caller = context.kuafu.endpoint(
-                owner, machine, context.ports(1), context.identities.user(f"{self.name}-{number}")
+            caller = context.kuafu.open_endpoint(
+                owner, machine, context.ports(1), context.identities.issue_for_user(f"{self.name}-{number}")
             )
             self._clients.append(LockClient(self, number, owner, client, caller, endpoint.address, context))
         self.completion = Completion(
@@ -109,7 +109,7 @@ class LockClients:
         )
         call.reply(Touched(accepted))
 
-    def directory(self, lock: int) -> str:
+    def get_directory(self, lock: int) -> str:
         """Return the Nuwa directory in which clients queue for this lock."""
         return self._directories[lock]
 
@@ -222,7 +222,7 @@ class LockClient:
         self._number = int(self._locks.uniform() * self._load.config.locks)
         self._wished_ns = self._sim.now
         self._held_ns = -1
-        directory = self._load.directory(self._number)
+        directory = self._load.get_directory(self._number)
         self._sim.trace(LockRequested, directory, self._load.config.pause_every is not None)
         self._lock = Lock(self._sim, self._owner, self._client, directory, self._on_acquired, self._on_lock_lost)
         self._lock.acquire()
@@ -242,28 +242,28 @@ class LockClient:
         waited_ns = self._held_ns - self._wants_ns
         self._sim.emit(RequestEnded(self._load.name, self._wants_ns, ok=True))
         self._wants_ns = -1
-        self._sim.emit(LockAcquired(self._load.name, self._load.directory(self._number), self._name, waited_ns))
+        self._sim.emit(LockAcquired(self._load.name, self._load.get_directory(self._number), self._name, waited_ns))
         self._load.held += 1
-        self._end = self._owner.timer(self._load.config.hold.sample(self._holds), self._release)
-        self._work()
+        self._end = self._owner.start_timer(self._load.config.hold.sample(self._holds), self._release)
+        self._touch_resource()
 
-    def _work(self) -> None:
+    def _touch_resource(self) -> None:
         lock = self._lock
         if lock is None or not lock.token:
             return
         self._caller.call(self._resource, Touch(self._number, self._token), _DEADLINE_NS, noop, _ignore_error)
-        self._owner.call_later(self._load.config.touch_every, partial(self._work_on, self._token))
+        self._owner.call_later(self._load.config.touch_every, partial(self._touch_if_still_held, self._token))
 
-    def _work_on(self, token: int) -> None:
+    def _touch_if_still_held(self, token: int) -> None:
         if self._lock is not None and self._lock.token == token:
-            self._work()
+            self._touch_resource()
 
     def _emit(self, outcome: str) -> None:
         waited_ns = self._held_ns - self._wished_ns
         self._sim.emit(
             LockHeld(
                 self._load.name,
-                self._load.directory(self._number),
+                self._load.get_directory(self._number),
                 self._name,
                 self._token,
                 self._held_ns,

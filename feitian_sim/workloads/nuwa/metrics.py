@@ -9,7 +9,7 @@ _TOUCHED = "nuwa.resource_touched"
 
 
 def _measure_waits(tables: Tables) -> Measured:
-    return tables.durations(tables.settled("nuwa.lock_acquired").get("waited_s"), _HELD, "wait")
+    return tables.collect_durations(tables.select_after_warmup("nuwa.lock_acquired").get("waited_s"), _HELD, "wait")
 
 
 NUWA_METRICS: tuple[Metric, ...] = (

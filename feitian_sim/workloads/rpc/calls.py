@@ -18,7 +18,7 @@ from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, ScenarioError, Simulation
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Need, ServiceCaller
 from feitian_sim.kuafu.address import TcpAddress
-from feitian_sim.nuwa.discovery import Registration, directory_of
+from feitian_sim.nuwa.discovery import Registration, format_service_directory
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.admission import Admission, AdmissionConfig, Reason
 from feitian_sim.workloads.context import LoadContext
@@ -68,7 +68,7 @@ class RpcServer:
         self.name = name
         self._port = port
         self.address = str(TcpAddress(machine.name, port))
-        self._credential = load.identities.module(f"rpc.{load.name}", machine.name)
+        self._credential = load.identities.issue_for_module(f"rpc.{load.name}", machine.name)
         self.max_bytes = 0
         self.served = 0
         self.registration: Registration | None = None
@@ -84,7 +84,7 @@ class RpcServer:
         meter = open_meter(self._load.sim, "rpc_server", self.daemon.name, 1, owner)
         self._thread = Admission(self._load.sim, admission, 1, self._start, self._drop, meter)
         self._unanswered_bytes = 0
-        self.endpoint: Endpoint = self._load.kuafu.endpoint(owner, self.machine, self._port, self._credential)
+        self.endpoint: Endpoint = self._load.kuafu.open_endpoint(owner, self.machine, self._port, self._credential)
         self.endpoint.serve(RpcRequest, self._serve, CALL, once=True)
         if self._load.config.discovery is not None and self._load.started:
             self.register()
@@ -170,14 +170,14 @@ class RpcProcesses:
             return
         if config.discovery is not None:
             self._nuwa = context.cell(NuwaCell)
-            self._nuwa.make(directory_of(config.discovery.service))
+            self._nuwa.make(format_service_directory(config.discovery.service))
         # Each server that moves gets a port of its own.
         self._port = context.ports(_MAX_SERVERS)
         self._caller_port = context.ports(len(self._caller_places))
         for number, machine in enumerate(self._server_places):
             self._servers.append(self._make_server(machine, number))
         self._callers = [self._make_caller(machine, number) for number, machine in enumerate(self._caller_places)]
-        self._targets = [self._targets_of(number) for number in range(len(self._callers))]
+        self._targets = [self._choose_targets(number) for number in range(len(self._callers))]
         self._turns = [0] * len(self._callers)
         outstanding = config.outstanding
         self._driver = LoadDriver(
@@ -202,8 +202,8 @@ class RpcProcesses:
 
     def _make_caller(self, machine: Machine, number: int) -> ServiceCaller:
         owner = self.sim.owner(f"load.{self.name}.caller-{number}")
-        credential = self.identities.user(f"{self.name}-{number}")
-        endpoint = self.kuafu.endpoint(owner, machine, self._caller_port + number, credential)
+        credential = self.identities.issue_for_user(f"{self.name}-{number}")
+        endpoint = self.kuafu.open_endpoint(owner, machine, self._caller_port + number, credential)
         discovery = self.config.discovery
         return ServiceCaller(
             endpoint,
@@ -229,7 +229,7 @@ class RpcProcesses:
             chosen.append(others.pop())
         return chosen
 
-    def _targets_of(self, number: int) -> Sequence[str]:
+    def _choose_targets(self, number: int) -> Sequence[str]:
         if self.config.discovery is not None:
             return (f"nuwa://cell/{self.config.discovery.service}",)
         return tuple(self._servers[server_number].address for server_number in self._draw_servers(number))

@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
+from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.runtime.admission import AdmissionConfig
@@ -41,7 +41,7 @@ class Discovery(StrictModel):
         "servers do not move.",
     )
     grace_period: Duration = Field(
-        default=written("1s"),
+        default=mark_as_text("1s"),
         description="Time for which a moving server still answers after it has withdrawn its name, in time units; "
         "default 1s. Source: longer than the notification takes; 0s shows the cost of ending at once.",
     )
@@ -76,13 +76,13 @@ class RpcLoad(ShapedLoad):
         default=None, description="Closed load: pause between calls. Default 0s."
     )
     request_size: Size = Field(
-        default=written("256B"), ge=64, description="Size of each request, in size units; default 256B."
+        default=mark_as_text("256B"), ge=64, description="Size of each request, in size units; default 256B."
     )
     large: LargeRequests | None = Field(
         default=None, description="Large requests among the others: {every: 5, size: 12KiB}. Default: none."
     )
     reply_size: Size = Field(
-        default=written("256B"), ge=64, description="Size of each reply, in size units; default 256B."
+        default=mark_as_text("256B"), ge=64, description="Size of each reply, in size units; default 256B."
     )
     service: Annotated[DurationDistribution | None, Acts.COST] = Field(
         default=None, description="Time that a server's only thread needs for each call. Default: none."
@@ -93,7 +93,9 @@ class RpcLoad(ShapedLoad):
         "every call is served in order of arrival.",
     )
     deadline: Duration = Field(
-        default=written("10s"), gt=0, description="Deadline of each call, in time units; default 10s. Source: chosen."
+        default=mark_as_text("10s"),
+        gt=0,
+        description="Deadline of each call, in time units; default 10s. Source: chosen.",
     )
     idempotent: bool = Field(
         default=True,
@@ -129,7 +131,7 @@ class RpcLoad(ShapedLoad):
         if self.discovery is not None and "nuwa" not in scope.configs:
             problems.append("discovery finds servers through Nuwa: add the nuwa section to the scenario")
         for machine in (*(self.callers.machines or ()), *(self.servers.machines or ())):
-            problems += scope.machine_problems(machine)
+            problems += scope.list_machine_problems(machine)
         callers = self.callers.machines or ("all",)
         servers = self.servers.machines or ("all",)
         if (

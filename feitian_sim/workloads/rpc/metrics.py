@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, largest
-from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 
 _CALL = "kuafu.call"
 
@@ -14,13 +14,13 @@ def _call_latency(tables: Tables) -> Durations | None:
     return request_latencies(tables, _CALL, "measured", measured=True)
 
 
-def _calls_per_s(tables: Tables) -> Measured:
+def _measure_calls_per_s(tables: Tables) -> Measured:
     latencies = _call_latency(tables)
-    return None if latencies is None else per_active_s(tables, _CALL, len(latencies.ended))
+    return None if latencies is None else compute_per_active_s(tables, _CALL, len(latencies.ended))
 
 
-def _calls_failed(tables: Tables) -> Measured:
-    ended = tables.settled(_CALL, measured=True)
+def _count_failed_calls(tables: Tables) -> Measured:
+    ended = tables.select_after_warmup(_CALL, measured=True)
     return float(np.sum(ended["error"] != "")) if ended else None
 
 
@@ -41,7 +41,7 @@ RPC_METRICS: tuple[Metric, ...] = (
         "kuafu.rpc_per_s",
         "1/s",
         "Calls of the measured rpc loads answered, over the loads' active time after the warm-up.",
-        _calls_per_s,
+        _measure_calls_per_s,
         label="RPC load throughput",
         category="rate",
         better="higher",
@@ -51,7 +51,7 @@ RPC_METRICS: tuple[Metric, ...] = (
         "kuafu.rpc_failed_count",
         "",
         "Calls of the measured rpc loads that ended with an error after the warm-up, after all retries (kuafu.call).",
-        _calls_failed,
+        _count_failed_calls,
         label="failed calls of RPC loads",
         category="failure",
         better="lower",

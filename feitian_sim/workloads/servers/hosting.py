@@ -14,7 +14,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Steps
 from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.kernel.errors import PluginError
-from feitian_sim.kernel.plugin_errors import find_code, invalid_result, invalid_yield
+from feitian_sim.kernel.plugin_errors import build_result_error, build_yield_error, find_code
 from feitian_sim.kuafu import IncomingCall, Need
 from feitian_sim.kuafu.call import CallFailed
 from feitian_sim.kuafu.facts import LeadershipExposed
@@ -112,7 +112,7 @@ class HostedServer:
                 call.fail(str(failure))
             return
         if reply is not None and not is_message(reply):
-            raise invalid_result(server, name, reply, "an object of a class with @dataclass, or None")
+            raise build_result_error(server, name, reply, "an object of a class with @dataclass, or None")
         if call is not None:
             call.reply(None if reply is None else copy_message(reply))
 
@@ -124,7 +124,7 @@ def _restrict_to_local_operations(steps: Steps) -> Steps:
         while True:
             event = steps.send(result)
             if not isinstance(event, Event):
-                raise invalid_yield(steps, event)
+                raise build_yield_error(steps, event)
             if not isinstance(event, LocalOperation):
                 message = (
                     "start may wait only for the disk and the CPU, because messages wait until it returns: "

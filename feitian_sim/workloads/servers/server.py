@@ -102,7 +102,7 @@ class Server(Client):
         """Yield this to get a list with copies of the log's records, oldest first. It takes the time of the read."""
         require_yield(sys._getframe(1), "read_log")
         disk = self.__require_disk()
-        entries: list[Any] = disk.journal(self.__log_name).records()
+        entries: list[Any] = disk.journal(self.__log_name).list_records()
         records = [copy_value(entry.record) for entry in entries]
         done = LocalOperation(self.__sim, "read_log")
         if entries:

@@ -18,7 +18,7 @@ from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.dag_names import DagName, read_name
 from feitian_sim.workloads.traces.grouping import TaskRow, group_into_jobs
 from feitian_sim.workloads.traces.job import WHOLE_MACHINE_PPM, TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, read_table_rows
 
 _2018 = ("task_name", "instance_num", "job_name", "task_type", "status", "start_time", "end_time", "plan_cpu", "plan_mem")
 _HOUR = ("arrive_s", "job_name", "task_name", "duration_s", "plan_cpu", "plan_mem", "instance_num")
@@ -55,8 +55,8 @@ Reader = Callable[[list[str], TraceAccount], TaskRow]
 
 
 def _read(path: Path, account: TraceAccount, columns: tuple[str, ...], reader: Reader) -> Iterator[TraceJob]:
-    def rows() -> Iterator[TaskRow]:
-        for line, cells in table_rows(path, account, columns, unread=_UNREAD):
+    def parse_rows() -> Iterator[TaskRow]:
+        for line, cells in read_table_rows(path, account, columns, unread=_UNREAD):
             try:
                 row = reader(cells, account)
             except BadRowError as error:
@@ -65,7 +65,7 @@ def _read(path: Path, account: TraceAccount, columns: tuple[str, ...], reader: R
                 account.rows += 1
                 yield row
 
-    return group_into_jobs(rows(), account)
+    return group_into_jobs(parse_rows(), account)
 
 
 def _parse_2018_row(cells: list[str], account: TraceAccount) -> TaskRow:

@@ -11,14 +11,16 @@ from pathlib import Path
 from feitian_sim.kernel import GIB
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
-from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, read_table_rows
 
 _COLUMNS = ("vm_id", "arrive_s", "request_batch", "vcpus", "memory_gb", "life_lo_s", "life_hi_s", "censored")
 
 
 def read_azure_vm(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Virtual machines in the order of the file."""
-    for line, (name, arrive, batch, vcpus, memory, shortest, longest, censored) in table_rows(path, account, _COLUMNS):
+    for line, (name, arrive, batch, vcpus, memory, shortest, longest, censored) in read_table_rows(
+        path, account, _COLUMNS
+    ):
         try:
             lifetime_ns = (parse_seconds(shortest, "life_lo_s") + parse_seconds(longest, "life_hi_s")) // 2
             request = InstanceRequest(

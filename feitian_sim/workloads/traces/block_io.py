@@ -11,7 +11,7 @@ from types import MappingProxyType
 
 from feitian_sim.kernel import SECOND, record
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows, text_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, read_table_rows, read_text_rows
 
 _SECTOR_BYTES = 512
 #: A larger request is taken for a wrong column: Linux splits requests at a few MiB.
@@ -113,17 +113,17 @@ _MSR_COLUMNS = ("Timestamp", "Hostname", "DiskNumber", "Type", "Offset", "Size",
 BLOCK_FORMATS: Mapping[str, BlockFormat] = MappingProxyType(
     {
         "msr": BlockFormat(
-            partial(table_rows, columns=_MSR_COLUMNS, unread=("ResponseTime",)),
+            partial(read_table_rows, columns=_MSR_COLUMNS, unread=("ResponseTime",)),
             _parse_msr,
             "a trace of MSR Cambridge (Narayanan et al., FAST 2008), published at iotta.snia.org",
         ),
         "mqsim": BlockFormat(
-            partial(text_rows, fields=5, comment="#"),
+            partial(read_text_rows, fields=5, comment="#"),
             _parse_mqsim,
             "a disk trace of MQSim, published at github.com/CMU-SAFARI/MQSim",
         ),
         "cloudphysics": BlockFormat(
-            partial(table_rows, columns=("version", "time", "op", "size", "lbn"), unread=("version",)),
+            partial(read_table_rows, columns=("version", "time", "op", "size", "lbn"), unread=("version",)),
             _parse_cloudphysics,
             "a virtual disk of CloudPhysics as CSV, published at github.com/1a1a11a/libCacheSim",
             SECOND,

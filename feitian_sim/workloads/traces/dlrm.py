@@ -11,7 +11,7 @@ from pathlib import Path
 from feitian_sim.kernel import GIB
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
-from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, read_table_rows
 
 _COLUMNS = (
     "instance_sn", "role", "app_name", "cpu_request", "cpu_limit", "gpu_request", "gpu_limit", "rdma_request",
@@ -27,7 +27,7 @@ _READ = (
 def read_dlrm(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Yield a request for each inference service instance, in file order."""
     unread = tuple(name for name in _COLUMNS if name not in _READ)
-    for line, cells in table_rows(path, account, _COLUMNS, unread=unread):
+    for line, cells in read_table_rows(path, account, _COLUMNS, unread=unread):
         row = dict(zip(_COLUMNS, cells, strict=True))
         try:
             created_ns = parse_seconds(row["creation_time"], "creation_time") if row["creation_time"] else 0

@@ -45,7 +45,7 @@ def _reject_document(path: Path, line: int, what: str, account: TraceAccount) ->
     account.close()
 
 
-def member(holder: Any, key: str, kind: type, where: str, default: Any = None) -> Any:
+def read_member(holder: Any, key: str, kind: type, where: str, default: Any = None) -> Any:
     """``holder[key]``. Raises BadDocumentError when it has the wrong type, or is missing and there is no default."""
     if not isinstance(holder, dict):
         raise BadDocumentError(f"{where} is {type(holder).__name__}: an object is needed")
@@ -57,7 +57,7 @@ def member(holder: Any, key: str, kind: type, where: str, default: Any = None) -
     return value
 
 
-def number(holder: Any, key: str, where: str, default: float | None = None) -> float:
+def read_number(holder: Any, key: str, where: str, default: float | None = None) -> float:
     """``holder[key]`` as a number that is not negative. Raises BadDocumentError."""
     value = holder.get(key, default) if isinstance(holder, dict) else None
     if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value < 2**62:

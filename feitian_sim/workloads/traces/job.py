@@ -59,12 +59,12 @@ class TraceJob:
     @property
     def depth(self) -> int:
         """Number of tasks on the longest dependency path. Raises ValueError for a cycle."""
-        return max(depths(self.tasks), default=0)
+        return max(compute_depths(self.tasks), default=0)
 
 
-def depths(tasks: tuple[TraceTask, ...]) -> list[int]:
+def compute_depths(tasks: tuple[TraceTask, ...]) -> list[int]:
     """For each task, the number of tasks on the longest path to it, itself included. Raises ValueError for a cycle."""
-    found = [0] * len(tasks)
+    task_depths = [0] * len(tasks)
     waiting = [len(task.parents) for task in tasks]
     children: list[list[int]] = [[] for _ in tasks]
     for position, task in enumerate(tasks):
@@ -72,14 +72,14 @@ def depths(tasks: tuple[TraceTask, ...]) -> list[int]:
             children[parent].append(position)
     ready = [position for position, count in enumerate(waiting) if not count]
     for position in ready:
-        found[position] = 1 + max((found[parent] for parent in tasks[position].parents), default=0)
+        task_depths[position] = 1 + max((task_depths[parent] for parent in tasks[position].parents), default=0)
         for child in children[position]:
             waiting[child] -= 1
             if not waiting[child]:
                 ready.append(child)
     if len(ready) < len(tasks):
         raise ValueError("the tasks wait for each other in a circle")
-    return found
+    return task_depths
 
 
 def find_cycle(tasks: tuple[TraceTask, ...]) -> list[str]:

@@ -12,7 +12,7 @@ from pathlib import Path
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, read_table_rows
 
 _COLUMNS = (
     "name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "gpu_spec", "qos", "pod_phase", "creation_time",
@@ -47,7 +47,7 @@ def read_openb_requests(path: Path, account: TraceAccount) -> Iterator[InstanceR
 
 def _read_pods(path: Path, account: TraceAccount) -> Iterator[tuple[InstanceRequest, int | None]]:
     """Each pod, and when it was scheduled."""
-    for line, cells in table_rows(path, account, _COLUMNS, unread=("qos", "pod_phase")):
+    for line, cells in read_table_rows(path, account, _COLUMNS, unread=("qos", "pod_phase")):
         row = dict(zip(_COLUMNS, cells, strict=True))
         try:
             cpu, memory, gpus, share = (parse_integer(row[name], name) for name in _COLUMNS[1:5])

@@ -15,7 +15,7 @@ from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
 
 
-def fragments_name(tasks: str) -> str:
+def derive_fragments_name(tasks: str) -> str:
     """Return the name of the CPU demand file (OpenDC's fragments) that accompanies a tasks file."""
     return str(Path(tasks).parent / Path(tasks).name.replace("tasks", "fragments"))
 
@@ -23,7 +23,9 @@ def fragments_name(tasks: str) -> str:
 def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Virtual machines in the order of the file of tasks. Raises ScenarioError when one of the two files is missing."""
     tasks = _read_columns(path, ("id", "submission_time", "duration", "cpu_count", "cpu_capacity", "mem_capacity"))
-    beside = find_data_file(fragments_name(path.name), path.parent, (), "It is the second table of an OpenDC trace")
+    beside = find_data_file(
+        derive_fragments_name(path.name), path.parent, (), "It is the second table of an OpenDC trace"
+    )
     ids, lasts_ms, used_mhz = _read_columns(beside, ("id", "duration", "cpu_usage"))
     fragments: dict[Any, list[tuple[int, float]]] = {}
     for name, duration_ms, mhz in zip(ids, lasts_ms, used_mhz, strict=True):

@@ -169,7 +169,7 @@ def read_jobs(
     selector = partial(_Selector, FORMATS[format_name].read, paths, selection, keep_going, reject)
     try:
         first = selector()
-        jobs = first.count(first.stream(), KEPT_JOBS)
+        jobs = first.count(first.stream_rows(), KEPT_JOBS)
     except _OutOfOrderError:
         first = selector()
         jobs = first.count(first.sort(), None)
@@ -186,7 +186,7 @@ def estimate_instances(
     selector = _Selector(FORMATS[format_name].read, paths, selection, True, lambda _: "")
     jobs = instances = 0
     with suppress(_OutOfOrderError):
-        for job in selector.stream():
+        for job in selector.stream_rows():
             if end_ns is not None and job.arrive_ns >= end_ns:
                 break
             jobs, instances = jobs + 1, instances + job.instances
@@ -222,7 +222,7 @@ def read_block_requests(
     requests: Iterable[BlockRequest]
     try:
         first = selector()
-        chunks, requests = _rank_chunks(first.stream(), chunk_bytes), _Reread(selector)
+        chunks, requests = _rank_chunks(first.stream_rows(), chunk_bytes), _Reread(selector)
     except _OutOfOrderError:
         first = selector()
         requests = tuple(first.sort())
@@ -262,7 +262,7 @@ class _Selector(Generic[Row]):
         self.start_ns = 0
         self.span_ns = (0, 0)
 
-    def stream(self) -> Iterator[Row]:
+    def stream_rows(self) -> Iterator[Row]:
         """Hold one job of each file at a time. Raises _OutOfOrderError."""
         files = [self._require_order(self._list(path)) for path in self._paths]
         return self._select(files[0] if len(files) == 1 else merge(*files, key=_arrival_ns))
@@ -327,7 +327,7 @@ class _Reread(Generic[Row]):
     selector: Callable[[], _Selector[Row]]
 
     def __iter__(self) -> Iterator[Row]:
-        return self.selector().stream()
+        return self.selector().stream_rows()
 
 
 def _wanted(job: TraceJob | InstanceRequest | BlockRequest, selection: Selection, account: TraceAccount) -> bool:

@@ -41,7 +41,7 @@ class _Lines:
                 self.account.record_bad_row(self.path, self.number + 1, what)
 
 
-def table_rows(
+def read_table_rows(
     path: Path,
     account: TraceAccount,
     columns: tuple[str, ...],
@@ -88,7 +88,7 @@ def table_rows(
         raise ScenarioError(f"{path}:{max(1, lines.number)}: the trace is empty: rows are needed ({', '.join(columns)})")
 
 
-def text_rows(path: Path, account: TraceAccount, fields: int, comment: str) -> Iterator[tuple[int, list[str]]]:
+def read_text_rows(path: Path, account: TraceAccount, fields: int, comment: str) -> Iterator[tuple[int, list[str]]]:
     """Line number and fields of each row of a file with blank-separated fields, without comments."""
     lines = _Lines(path, account)
     empty = True
@@ -98,9 +98,9 @@ def text_rows(path: Path, account: TraceAccount, fields: int, comment: str) -> I
             continue
         empty = False
         if len(cells) != fields:
-            what = f"{len(cells)} fields found, {fields} needed"
+            detail = f"{len(cells)} fields found, {fields} needed"
             account.record_bad_row(
-                path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}"
+                path, lines.number, detail if lines.whole else f"the file ends in the middle of this line: {detail}"
             )
             continue
         yield lines.number, cells

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, text_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, read_text_rows
 
 _FIELDS = 18
 _KB = 1024
@@ -20,7 +20,7 @@ _KB = 1024
 
 def read_swf(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Jobs in the order of the file."""
-    for line, cells in text_rows(path, account, _FIELDS, comment=";"):
+    for line, cells in read_text_rows(path, account, _FIELDS, comment=";"):
         try:
             job = _parse(cells, account)
         except BadRowError as error:

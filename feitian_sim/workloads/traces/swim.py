@@ -13,7 +13,7 @@ from pathlib import Path
 
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, read_table_rows
 
 _COLUMNS = ("job_id", "submit_s", "gap_s", "map_input_bytes", "shuffle_bytes", "reduce_output_bytes")
 SPLIT_BYTES = 64 << 20
@@ -22,7 +22,9 @@ REDUCE_BYTES = 1 << 30
 
 def read_swim(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Jobs in the order of the file."""
-    for line, cells in table_rows(path, account, _COLUMNS, delimiter="\t", optional=("input_path",), unread=("gap_s",)):
+    for line, cells in read_table_rows(
+        path, account, _COLUMNS, delimiter="\t", optional=("input_path",), unread=("gap_s",)
+    ):
         try:
             job = _parse_job(cells)
         except BadRowError as error:

@@ -13,7 +13,7 @@ from typing import Any
 
 from feitian_sim.kernel import MILLISECOND
 from feitian_sim.workloads.traces.account import TraceAccount
-from feitian_sim.workloads.traces.documents import BadDocumentError, member, number, read_document
+from feitian_sim.workloads.traces.documents import BadDocumentError, read_document, read_member, read_number
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask, find_cycle
 
 
@@ -43,21 +43,21 @@ def read_tpch(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 
 def _parse_job(query: Any, where: str) -> TraceJob:
-    stages = member(query, "stages", list, where)
+    stages = read_member(query, "stages", list, where)
     if not stages:
         raise BadDocumentError(f"{where} has no stages")
-    positions = {member(stage, "id", int, f"{where} stage"): index for index, stage in enumerate(stages)}
+    positions = {read_member(stage, "id", int, f"{where} stage"): index for index, stage in enumerate(stages)}
     parents: list[dict[int, None]] = [{} for _ in stages]
-    for edge in member(query, "edges", list, where, []):
+    for edge in read_member(query, "edges", list, where, []):
         if not isinstance(edge, list) or len(edge) != 2 or any(end not in positions for end in edge):
             raise BadDocumentError(f"{where} has the edge {edge!r}: two ids of its stages are needed")
         parents[positions[edge[1]]][positions[edge[0]]] = None
     tasks = []
     for stage, waits in zip(stages, parents, strict=True):
-        instances = member(stage, "num_tasks", int, f"{where} stage {stage['id']}")
+        instances = read_member(stage, "num_tasks", int, f"{where} stage {stage['id']}")
         if instances < 1:
             raise BadDocumentError(f"{where} stage {stage['id']} has {instances} tasks")
-        duration_ns = round(number(stage, "mean_task_ms", where) * MILLISECOND)
+        duration_ns = round(read_number(stage, "mean_task_ms", where) * MILLISECOND)
         tasks.append(TraceTask(f"stage-{stage['id']}", instances, duration_ns, parents=tuple(waits)))
-    name = f"q{member(query, 'query', int, where)}-{member(query, 'size', str, where)}"
+    name = f"q{read_member(query, 'query', int, where)}-{read_member(query, 'size', str, where)}"
     return TraceJob(0, name, tuple(tasks), rows=len(tasks))

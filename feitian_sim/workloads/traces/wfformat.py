@@ -12,7 +12,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.workloads.traces.account import TraceAccount
-from feitian_sim.workloads.traces.documents import BadDocumentError, member, number, read_document
+from feitian_sim.workloads.traces.documents import BadDocumentError, read_document, read_member, read_number
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask, find_cycle
 
 VERSION = "1.5"
@@ -40,23 +40,23 @@ def read_wfformat(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 
 def _parse_job(path: Path, document: Any, account: TraceAccount) -> TraceJob:
-    version = member(document, "schemaVersion", str, "the document", "not given")
+    version = read_member(document, "schemaVersion", str, "the document", "not given")
     if version != VERSION:
         account.note(f"schema version {version}, read as {VERSION}")
-    workflow = member(document, "workflow", dict, "the document")
-    specification = member(workflow, "specification", dict, "workflow")
-    tasks = member(specification, "tasks", list, "workflow.specification")
+    workflow = read_member(document, "workflow", dict, "the document")
+    specification = read_member(workflow, "specification", dict, "workflow")
+    tasks = read_member(specification, "tasks", list, "workflow.specification")
     if not tasks:
         raise BadDocumentError("workflow.specification.tasks is empty")
     sizes = {
-        member(entry, "id", str, "a file"): round(number(entry, "sizeInBytes", f"file {entry.get('id')}"))
-        for entry in member(specification, "files", list, "workflow.specification", [])
+        read_member(entry, "id", str, "a file"): round(read_number(entry, "sizeInBytes", f"file {entry.get('id')}"))
+        for entry in read_member(specification, "files", list, "workflow.specification", [])
     }
     executed = {
-        member(entry, "id", str, "a task of workflow.execution"): entry
+        read_member(entry, "id", str, "a task of workflow.execution"): entry
         for entry in workflow.get("execution", {}).get("tasks", [])
     }
-    positions = {member(task, "id", str, f"tasks[{index}]"): index for index, task in enumerate(tasks)}
+    positions = {read_member(task, "id", str, f"tasks[{index}]"): index for index, task in enumerate(tasks)}
     if len(positions) < len(tasks):
         raise BadDocumentError("two tasks of workflow.specification have the same id")
     produced = {name for task in tasks for name in task.get("outputFiles", ())}
@@ -75,22 +75,22 @@ def _parse_task(
 ) -> TraceTask:
     name = task["id"]
     where = f"task {name}"
-    parents = member(task, "parents", list, where, [])
+    parents = read_member(task, "parents", list, where, [])
     unknown = [parent for parent in parents if parent not in positions]
     if unknown:
         raise BadDocumentError(f"{where} waits for {unknown[0]!r}, which the workflow does not have")
     run = executed.get(name, {})
     if not run:
         account.note("task without an execution: it takes no time")
-    read = member(task, "inputFiles", list, where, [])
+    read = read_member(task, "inputFiles", list, where, [])
     return TraceTask(
         name,
         1,
-        duration_ns=round(number(run, "runtimeInSeconds", where, 0) * SECOND),
-        cpu_millicores=max(1, round(number(run, "coreCount", where, 1) * 1000)),
-        memory_bytes=round(number(run, "memoryInBytes", where, 0)),
+        duration_ns=round(read_number(run, "runtimeInSeconds", where, 0) * SECOND),
+        cpu_millicores=max(1, round(read_number(run, "coreCount", where, 1) * 1000)),
+        memory_bytes=round(read_number(run, "memoryInBytes", where, 0)),
         parents=tuple(dict.fromkeys(positions[parent] for parent in parents)),
         input_bytes=sum(sizes.get(file_id, 0) for file_id in read if file_id not in produced),
         shuffle_bytes=sum(sizes.get(file_id, 0) for file_id in read if file_id in produced),
-        output_bytes=sum(sizes.get(file_id, 0) for file_id in member(task, "outputFiles", list, where, [])),
+        output_bytes=sum(sizes.get(file_id, 0) for file_id in read_member(task, "outputFiles", list, where, [])),
     )

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.rows import COST_ROWS
 from feitian_sim.experiments.assessment.table import read_table
-from feitian_sim.pangu.survey.measures import usd_per_year
+from feitian_sim.pangu.survey.measures import estimate_usd_per_year
 from feitian_sim.report.sections.design_table import tabulate_designs
 from feitian_sim.scenario import load
 
@@ -53,4 +53,4 @@ def test_each_quantity_is_identical_in_all_commands(
         is_cost = any(name in COST_ROWS for name in row.metrics)
         assert (" ".join(map(str, row.cells)) in imported) != is_cost
     yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.capacity_bytes"].value / 1e12
-    assert yearly_usd == pytest.approx(usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)
+    assert yearly_usd == pytest.approx(estimate_usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)

@@ -30,9 +30,9 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.batched import BatchedRuns
-from feitian_sim.scenario.reference.glossary import meanings
+from feitian_sim.scenario.reference.glossary import list_meanings
 from tests.support.paths import REPOSITORY
 
 ASSUMPTIONS = Assumptions(reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)
@@ -73,7 +73,9 @@ def _choose(designs: dict[str, list[Assessment]], *lines: str, objective: str | 
     )
     rows = list_rows(column.cells for column in columns)
     table = DesignTable(scenario="s", question="", assumptions=ASSUMPTIONS, rows=rows, columns=columns)
-    return choose_design(table, [parse_expectation(line, library()) for line in lines], objective, library())
+    return choose_design(
+        table, [parse_expectation(line, build_metric_table()) for line in lines], objective, build_metric_table()
+    )
 
 
 def test_the_mean_is_weighted_and_each_worst_row_has_its_own_unit() -> None:
@@ -139,10 +141,12 @@ def test_a_requirement_must_hold_in_every_layout() -> None:
 def test_every_row_can_be_required_and_explained() -> None:
     for name, row in DESIGN_ROWS.items():
         full_name = f"{name}[disk=osd.3]" if name.startswith("design.named_") else name
-        assert parse_expectation(f"{full_name} <= 1{'s' * (row.unit == 's')}{'B' * (row.unit == 'B')}", library()).limit
-        assert row.definition in str(meanings(name)[0].description)
+        assert parse_expectation(
+            f"{full_name} <= 1{'s' * (row.unit == 's')}{'B' * (row.unit == 'B')}", build_metric_table()
+        ).limit
+        assert row.definition in str(list_meanings(name)[0].description)
     with pytest.raises(ValueError, match="did you mean"):
-        parse_expectation("design.usable_byte > 1TB", library())
+        parse_expectation("design.usable_byte > 1TB", build_metric_table())
 
 
 def test_a_run_points_to_the_command_that_evaluates_a_row(tmp_path: Path) -> None:

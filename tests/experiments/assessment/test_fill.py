@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.losses.figures import YEAR_S, loss_figures
+from feitian_sim.experiments.losses.figures import YEAR_S, compute_loss_figures
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.report.commands.durability import format_cells
 from feitian_sim.scenario import load
@@ -43,7 +43,7 @@ def test_a_low_fill_gets_one_warning_that_names_the_key():
 
 def test_no_loss_exceeds_the_dataset():
     losses = Losses(incidents=Estimate(1.0, 0.1, 2.0), size_bytes=Estimate(900.0, 500.0, 1500.0))
-    figures = loss_figures(losses, YEAR_S, 1000)
+    figures = compute_loss_figures(losses, YEAR_S, 1000)
     assert figures["durability.lost_bytes"].high == 1000
 
 

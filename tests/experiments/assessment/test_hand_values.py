@@ -231,7 +231,7 @@ def test_unequal_racks_differ_in_the_mean_the_worst_and_the_time_without_redunda
     """``hdfs`` fills racks unequally, and puts two of three replicas on one rack. Those chunks are repaired first."""
     settings = "cluster.machines_per_rack=2", "pangu.replicas=3", "pangu.placement=hdfs"
     design = create_design(*settings)
-    racks = design.runs.layout.servers() // 2
+    racks = design.runs.layout.build_server_table() // 2
     lost_counts = np.array([(racks == rack).sum(axis=1) for rack in range(3)])
     degraded_s = DETECTION_S + COPY_S * lost_counts.sum(axis=1)
     last_copy_s = DETECTION_S + COPY_S * (lost_counts == 2).sum(axis=1)

@@ -72,7 +72,7 @@ def test_a_study_with_another_level_does_not_reuse_the_tasks(tmp_path: Path) -> 
     """Both simulate disks and racks, but a row that needs an incident does not set the level."""
     path = write(tmp_path, create_scenario(4, machines=2))
     kinds = Assess(incidents=("disk",), objective="design.rack_at_risk_s"), Assess(incidents=("disk", "rack"))
-    first, second = (kind.folder_name(kind.prepare(StudyRequest(params=kind, scenario=path))) for kind in kinds)
+    first, second = (kind.build_folder_name(kind.prepare(StudyRequest(params=kind, scenario=path))) for kind in kinds)
     assert first != second
 
 

@@ -186,7 +186,7 @@ def test_the_risk_without_racks_needs_no_further_probe(monkeypatch: pytest.Monke
     estimator = LossEstimator(create_design("pangu.dataset.fill=1%", f"faults=[{DISKS}, {RACKS}]").loaded)
     _ = estimator.waits
     monkeypatch.setattr(estimator.runs, "simulate", lambda *_, **_options: pytest.fail("simulated"))
-    assert estimator.exclude_rack_losses().verdict(["biasing"]).findings["biasing"].losses.incidents.value
+    assert estimator.exclude_rack_losses().reach_verdict(["biasing"]).findings["biasing"].losses.incidents.value
 
 
 @pytest.mark.slow

@@ -26,10 +26,10 @@ from feitian_sim.experiments.losses.estimator import LossEstimator
 from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.durability.outage import estimate_loss_chance
-from feitian_sim.pangu.durability.table import PieceTable, masks_of
+from feitian_sim.pangu.durability.table import PieceTable, pack_masks
 from feitian_sim.pangu.durability.waits import measure_waits
-from feitian_sim.pangu.placement.policy import all_differ
-from feitian_sim.pangu.redundancy import Replication, redundancy_from
+from feitian_sim.pangu.placement.policy import mask_all_distinct
+from feitian_sim.pangu.redundancy import Replication, parse_redundancy
 from feitian_sim.scenario import load_text
 
 ALL = "target: {role: pangu.chunkserver, mode: all}"
@@ -71,12 +71,12 @@ def test_only_recurring_faults_count_and_the_defaults_stand_in():
 @pytest.mark.parametrize("name", ["replicas-2", "rs-4-2", "lrc-4-2-1"])
 def test_an_outage_has_the_chance_of_all_sets_of_lost_machines(name: str):
     """Some stripes have several pieces on one machine."""
-    scheme = redundancy_from(name)
+    scheme = parse_redundancy(name)
     machines = np.random.default_rng(1).integers(0, 9, (12, scheme.width))
     exact = math.fsum(
         math.prod(0.05 if lost else 0.95 for lost in is_lost)
         for is_lost in product((False, True), repeat=9)
-        if scheme.fatal(masks_of(np.array(is_lost)[machines])).any()
+        if scheme.mask_fatal(pack_masks(np.array(is_lost)[machines])).any()
     )
     table = PieceTable(scheme, machines, np.ones(12, dtype=np.int64), 9)
     assert estimate_loss_chance(table, 0.05, 0.02, Stream(1)).value == pytest.approx(exact, rel=0.07)
@@ -100,9 +100,9 @@ def test_a_sample_of_the_rows_gives_the_outage_of_all(copysets: int):
 @pytest.mark.parametrize(("name", "machine_count"), [("replicas-3", 1000), ("rs-6-3", 400), ("rs-10-4", 200)])
 def test_random_placement_of_much_data_loses_some_in_every_large_outage(name: str, machine_count: int):
     """Each row stands for so many that every set of machines holds data: only the number of lost machines counts."""
-    scheme = redundancy_from(name)
+    scheme = parse_redundancy(name)
     machines = np.random.default_rng(1).integers(0, machine_count, (60_000, scheme.width))
-    table = PieceTable(scheme, machines[all_differ(machines)], np.ones(1), machine_count, 10**6)
+    table = PieceTable(scheme, machines[mask_all_distinct(machines)], np.ones(1), machine_count, 10**6)
     exact = binom.sf(scheme.fewest_fatal - 1, machine_count, 0.01)
     assert estimate_loss_chance(table, 0.01, 0.1, Stream(1)).value == pytest.approx(exact, rel=0.15)
 
@@ -127,7 +127,7 @@ def test_three_replicas_on_equal_machines_match_closed_forms(placement: str):
     rate = "faults=[{kind: machine-loss, rate: 10%/year, replace_after: 1d, " + ALL + "}]"
     design = create_design(f"pangu.placement={placement}", "pangu.dataset.bytes=20TB", rate)
     layout = design.runs.layout
-    sets = np.unique(np.sort(layout.servers(), axis=1), axis=0)
+    sets = np.unique(np.sort(layout.build_server_table(), axis=1), axis=0)
 
     def measure_last_waits_s(lost: list[int]) -> np.ndarray:
         """Return, for each set with these machines, when the last of its chunks gets a replica back."""
@@ -136,7 +136,9 @@ def test_three_replicas_on_equal_machines_match_closed_forms(placement: str):
         faults = load_text(CELL, overrides=[loss, "pangu.dataset.bytes=20TB"]).scenario.faults
         rows, missing, times_ns = design.runs.simulate(0, faults, keep_repairs=True).repairs
         own = missing == len(lost)
-        numbers = np.unique(np.sort(layout.servers()[rows[own]], axis=1), axis=0, return_inverse=True)[1].ravel()
+        numbers = np.unique(np.sort(layout.build_server_table()[rows[own]], axis=1), axis=0, return_inverse=True)[
+            1
+        ].ravel()
         return np.array([times_ns[own][numbers == number].max() for number in range(numbers.max() + 1)]) / 1e9
 
     first_s, second_s = (measure_last_waits_s(sets[0, :count].tolist()).mean() for count in (1, 2))

@@ -159,7 +159,7 @@ def test_patterns_that_arise_by_chance(create: Create, old: str, new: str, ratio
 
 def _match_chunks(today: Design, other: Design) -> float:
     """Return the share to write in the best assignment of today's chunks to the rows of the other layout."""
-    old, new = (design.runs.layout.servers() for design in (today, other))
+    old, new = (design.runs.layout.build_server_table() for design in (today, other))
     common = (old[:, np.newaxis, :, np.newaxis] == new[np.newaxis, :, np.newaxis, :]).sum(axis=(2, 3))
     return float(new.size - common[linear_sum_assignment(common, maximize=True)].sum()) / old.size
 

@@ -14,7 +14,7 @@ from feitian_sim.experiments.compare.choice import choose_variant
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.compare.overview import write_overview
-from feitian_sim.experiments.results.summary import Verdict, units_of
+from feitian_sim.experiments.results.summary import Verdict, index_units
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
@@ -32,7 +32,7 @@ def compare(values: Mapping[str, Sequence[float]], labels: Sequence[str] = "ab",
         label: {run: {metric: row[index] for metric, row in values.items()} for run in range(count)}
         for index, label in enumerate(labels)
     }
-    return Comparison(tuple(labels), labels[0], runs, units_of(list_declared_metrics()))
+    return Comparison(tuple(labels), labels[0], runs, index_units(list_declared_metrics()))
 
 
 def compare_under_conditions(values: Mapping[str, Sequence[float]], variants: str = "ab") -> Comparison:

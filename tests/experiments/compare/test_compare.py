@@ -15,12 +15,17 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.compare.compare import compare_results
-from feitian_sim.experiments.compare.comparison import comparison_of
+from feitian_sim.experiments.compare.comparison import build_comparison
 from feitian_sim.experiments.compare.document import write_csv
-from feitian_sim.experiments.compare.paired import bootstrap_mean_interval, critical_value, difference, runs_needed
+from feitian_sim.experiments.compare.paired import (
+    bootstrap_mean_interval,
+    compute_critical_value,
+    estimate_difference,
+    estimate_runs_needed,
+)
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import LocalEngine
-from feitian_sim.experiments.studies.study import study_of
+from feitian_sim.experiments.studies.study import build_study
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario.platform.warmup import mser5
 from tests.support.studies import compare, run
@@ -87,7 +92,7 @@ def test_the_critical_value_is_dunnetts(variants: int, freedom: int):
     found = dunnett(*samples[1:], control=samples[0], rng=np.random.default_rng(1)).confidence_interval(0.95)
     spread = math.sqrt(sum(float(np.var(sample, ddof=1)) for sample in samples) / (variants + 1))
     half = float(found.high[0] - found.low[0]) / 2
-    assert critical_value(variants, freedom) == pytest.approx(half / (spread * math.sqrt(2 / size)), rel=0.01)
+    assert compute_critical_value(variants, freedom) == pytest.approx(half / (spread * math.sqrt(2 / size)), rel=0.01)
 
 
 @pytest.mark.slow
@@ -97,7 +102,10 @@ def test_intervals_hold_as_often_as_they_say():
     for _ in range(400):
         common = draws.normal(scale=10, size=10)
         baseline = common + draws.normal(size=10)
-        found = [difference("a", (common + k + draws.normal(size=10)).tolist(), baseline.tolist(), 5) for k in range(5)]
+        found = [
+            estimate_difference("a", (common + k + draws.normal(size=10)).tolist(), baseline.tolist(), 5)
+            for k in range(5)
+        ]
         held += all(interval.low <= k <= interval.high for k, interval in enumerate(found))
     assert held / 400 == pytest.approx(0.95, abs=3 * math.sqrt(0.95 * 0.05 / 400))
 
@@ -115,18 +123,18 @@ def test_bca_intervals_hold_about_as_often_as_they_say():
 
 
 def test_differences_of_equals_and_of_too_few():
-    assert difference("a", [1.0, 2.0], [1.0, 2.0], 3).method == "equal"
-    assert difference("a", [1.0], [2.0], 3).low is None
-    assert difference("a", [1.0, 2.0], [1.5, 1.0], 1).low < 0
+    assert estimate_difference("a", [1.0, 2.0], [1.0, 2.0], 3).method == "equal"
+    assert estimate_difference("a", [1.0], [2.0], 3).low is None
+    assert estimate_difference("a", [1.0, 2.0], [1.5, 1.0], 1).low < 0
 
 
 def test_runs_for_a_precision():
     values = np.random.default_rng(1).normal(100, 10, size=200).tolist()
     # 1.96 * 10 / sqrt(n) = 1 at n = 384.
-    assert runs_needed(values, 0.01) == pytest.approx(384, rel=0.25)
-    assert runs_needed(values, 0.5) == 200
+    assert estimate_runs_needed(values, 0.01) == pytest.approx(384, rel=0.25)
+    assert estimate_runs_needed(values, 0.5) == 200
     with pytest.raises(ValueError, match="two runs"):
-        runs_needed([1.0], 0.1)
+        estimate_runs_needed([1.0], 0.1)
 
 
 def test_mser_finds_where_a_transient_ends():
@@ -172,7 +180,7 @@ def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     cell_ = paired.cell(name, "random")
     assert cell_ is not None
     ours = cell_.difference
-    theirs = difference(
+    theirs = estimate_difference(
         name,
         [record.metrics[name] for record in others],
         [paired.runs["rack-spread"][number][name] for number in range(5)],
@@ -298,7 +306,7 @@ def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.
         == ExitCode.DONE
     )
     assert [column["name"] for column in json.loads(capsys.readouterr().out)["columns"]] == ["random"]
-    study = study_of("sweep", cell, ("pangu.placement=random",), {}, None, None, ())
+    study = build_study("sweep", cell, ("pangu.placement=random",), {}, None, None, ())
     assert [point.label for point in study.points] == ["random"]
 
 
@@ -336,7 +344,7 @@ def test_how_often_something_was_lost(tmp_path: Path):
         return RunRecord(number, "", 0, 0, 0.0, 0.0, {"pangu.chunks_lost": lost, "pangu.usable_ratio": used})
 
     records = [("a", record(n, float(n == 0), 0.9)) for n in range(10)] + [("b", record(n, 0.0, 0.8)) for n in range(10)]
-    found = comparison_of(records, ["a", "b"], "b", {})
+    found = build_comparison(records, ["a", "b"], "b", {})
     assert found.cell("pangu.chunks_lost", "a").difference.is_within_chance
     assert found.count_runs_with_loss("a")[:2] == (1, 10)
     assert found.count_runs_with_loss("b")[3] == pytest.approx(-math.log(0.05) / 10)

@@ -25,7 +25,7 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.request_budget import list_budget_settings
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.runner import run_study
-from feitian_sim.experiments.studies.study import Study, points_of
+from feitian_sim.experiments.studies.study import Study, expand_axes
 from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
@@ -73,7 +73,7 @@ def _prepare(folder: Path, incidents: str = "", **sections: Any) -> Study:
     ],
 )
 def test_labels_are_the_shortest_distinct_text(key: str, values: list[str], labels: list[str]) -> None:
-    assert [point.label for point in points_of({key: values})] == labels
+    assert [point.label for point in expand_axes({key: values})] == labels
 
 
 def test_a_fragment_is_the_same_as_its_overrides(tmp_path: Path) -> None:

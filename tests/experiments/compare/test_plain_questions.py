@@ -19,9 +19,9 @@ from feitian_sim.experiments.assessment.model import Section
 from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.experiments.assessment.table import Cell
 from feitian_sim.experiments.studies.incidents import create_loss, parse_incidents
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.fault import Target
-from feitian_sim.faults.targets import candidates
+from feitian_sim.faults.targets import list_candidates
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
@@ -83,10 +83,10 @@ def test_a_lost_zone_shows_tolerance_and_lost_data(tmp_path: Path) -> None:
 def test_a_loss_hits_the_largest_zone_or_the_named_unit(tmp_path: Path) -> None:
     cluster = load(_write(tmp_path)).scenario.cluster
     hit = [
-        candidates(
+        list_candidates(
             Target.model_validate(create_loss(cluster, incident)["target"]),
             "disk",
-            places(cluster, {"pangu.chunkserver": places(cluster, {}).servers}),
+            build_places(cluster, {"pangu.chunkserver": build_places(cluster, {}).servers}),
         )
         for incident in parse_incidents("zone, machine=e,disk=osd.3,machine=e")
     ]
@@ -123,7 +123,7 @@ def test_an_incident_without_its_unit_is_an_error(tmp_path: Path, incidents: str
 def test_a_disk_keeps_its_name_under_any_design(tmp_path: Path, change: str) -> None:
     path = _write(tmp_path, faults=[{"kind": "disk-fail", "at": "1m", "target": {"disk": "osd.3"}}])
     scenario = load(path, [change]).scenario
-    assert candidates(scenario.faults[0].target, "disk", places(scenario.cluster, {})) == ("b/b/d0",)
+    assert list_candidates(scenario.faults[0].target, "disk", build_places(scenario.cluster, {})) == ("b/b/d0",)
     with pytest.raises(ScenarioError, match=r"no disk 'osd.11'.*osd.0, osd.1"):
         load(path, [change, "faults[0].target.disk=osd.11"])
 

@@ -15,9 +15,9 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.compare.choice import choose_variant, list_statistical_caveats
-from feitian_sim.experiments.compare.comparison import Comparison, comparison_of
+from feitian_sim.experiments.compare.comparison import Comparison, build_comparison
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import estimates, units_of
+from feitian_sim.experiments.results.summary import estimate_metrics, index_units
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.metrics import list_declared_metrics
@@ -117,7 +117,7 @@ def compare_times(**times_s: Sequence[float]) -> Comparison:
     records = [
         (label, create_record(run, {TIME: time_s})) for label, own in times_s.items() for run, time_s in enumerate(own)
     ]
-    return replace(comparison_of(records, list(times_s), "a", units_of(list_declared_metrics())), objective=TIME)
+    return replace(build_comparison(records, list(times_s), "a", index_units(list_declared_metrics())), objective=TIME)
 
 
 @pytest.mark.slow
@@ -147,10 +147,10 @@ def test_a_total_is_zero_in_the_results_but_adds_no_row_and_meets_no_expectation
 
 def test_a_total_that_one_run_withholds_has_no_mean():
     idle = replace(create_record(0, {}), idle_totals=(WRITTEN,))
-    (estimate,) = estimates([idle, create_record(1, {WRITTEN: 10})], {})
+    (estimate,) = estimate_metrics([idle, create_record(1, {WRITTEN: 10})], {})
     assert (estimate.value, estimate.runs, estimate.is_idle) == (5, 2, False)
     withholding = replace(create_record(1, {}), shortfalls=(Shortfall("key", "reason", WRITTEN),))
-    assert estimates([idle, withholding], {}) == ()
+    assert estimate_metrics([idle, withholding], {}) == ()
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ from feitian_sim.experiments.compare.compare import resolve_objective
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import evaluate_expectations, units_of
+from feitian_sim.experiments.results.summary import evaluate_expectations, index_units
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Metric
 from feitian_sim.report.commands.compare import describe_comparison
@@ -72,7 +72,7 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
     }
     show = tuple(next(iter(values.values())))
     return Comparison(
-        tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, show=show, declarations=METRICS
+        tuple(runs), next(iter(runs)), runs, index_units(METRICS), verdicts=verdicts, show=show, declarations=METRICS
     )
 
 
@@ -121,7 +121,7 @@ def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
     invoke(["compare", str(HIDDEN.with_name("unfinished-repair-looks-cheap.yaml")), *settings, *options])
     (folder,) = tmp_path.glob("*-compare")
     compared = Compared(folder)
-    read = compared.row("pangu.repair_read_bytes")
+    read = compared.find_row("pangu.repair_read_bytes")
     assert read is not None
     assert read["variants"]["rs-9-3"]["at_least"]
     assert read["variants"]["rs-9-3"]["value"] < 150e9

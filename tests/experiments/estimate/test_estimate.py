@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.experiments.estimate import estimate as estimates
 from feitian_sim.experiments.estimate.estimate import Estimated, estimate
-from feitian_sim.experiments.estimate.pilot import Pilot, pilot_run
+from feitian_sim.experiments.estimate.pilot import Pilot, run_pilot
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
 
@@ -29,7 +29,7 @@ def estimated(
 ) -> Estimated:
     """Estimate with a fake pilot run that has used ``spent(time_s)`` CPU seconds at each simulated time."""
     samples = tuple((reached_s * n / 100, spent(reached_s * n / 100)) for n in range(101))
-    patch.setattr(estimates, "pilot_run", lambda *_, **__: Pilot(1.0, samples, is_whole, 100, 200))
+    patch.setattr(estimates, "run_pilot", lambda *_, **__: Pilot(1.0, samples, is_whole, 100, 200))
     return estimate(load_text(HEAD + PANGU + text))
 
 
@@ -65,7 +65,7 @@ def test_a_pilot_run_looks_more_often_where_much_happens(monkeypatch: pytest.Mon
     monkeypatch.setattr("feitian_sim.experiments.estimate.pilot.build", lambda _: platform)
     # Each simulated second costs 10 ms.
     monkeypatch.setattr("feitian_sim.experiments.estimate.pilot.process_time", lambda: platform.sim.now / SECOND / 100)
-    pilot = pilot_run(loaded, 0.2)
+    pilot = run_pilot(loaded, 0.2)
     assert not pilot.is_whole
     assert pilot.samples[-1][0] < 365 * 86_400 / 2000
 

@@ -17,7 +17,7 @@ from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Room, Section
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
-from feitian_sim.pangu.redundancy import redundancy_from
+from feitian_sim.pangu.redundancy import parse_redundancy
 from feitian_sim.scenario import load
 from tests.experiments.importers.test_import_clusters import report
 
@@ -66,7 +66,7 @@ def import_dump(dump: str, redundancy: str = "", **options: Any) -> tuple[str, A
     """Return the opening and the scenario, which is written to c.yaml."""
     Path("dump").write_text(dump)
     importer = import_ceph if dump.startswith("{") else import_hdfs
-    imported = importer([Path("dump")], redundancy=redundancy_from(redundancy) if redundancy else None, **options)
+    imported = importer([Path("dump")], redundancy=parse_redundancy(redundancy) if redundancy else None, **options)
     imported.write(Path("c.yaml"), force=True)
     return " ".join(imported.opening), load("c.yaml", lint=False).scenario
 

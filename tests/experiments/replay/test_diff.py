@@ -16,7 +16,13 @@ from hypothesis import strategies as st
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.diff import Diff, diff
-from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, first_fact, locate_divergence, window_of
+from feitian_sim.experiments.replay.divergence import (
+    BEFORE_FIRST,
+    Divergence,
+    find_divergence_window,
+    find_fact_divergence,
+    locate_divergence,
+)
 from feitian_sim.experiments.results.event_files import CHECKPOINTS, LINES, StoredEvents
 from feitian_sim.experiments.runs import task as running
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder, Fact, Simulation, fact
@@ -132,7 +138,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     assert divergence.common is not None
     assert divergence.common.number == divergence.number - 1
     assert found.fact is not None
-    every = StoredEvents(other / "runs/base/run=0000").lines(0, 1 << 30)
+    every = StoredEvents(other / "runs/base/run=0000").read_lines(0, 1 << 30)
     assert second == every[divergence.number]
     assert divergence.common.compared == every[divergence.number - 1].compared
 
@@ -177,7 +183,7 @@ def test_the_last_common_event_may_lie_before_the_window(
 ) -> None:
     expected = _divergence(diff(made(seed=1), made(overrides=("duration=10s",), seed=1)))
     end = None if events == "lines" else 0
-    monkeypatch.setattr(running, "recorder_for", lambda _: EventRecorder(every=1, end=end))
+    monkeypatch.setattr(running, "create_recorder", lambda _: EventRecorder(every=1, end=end))
     found = _divergence(diff(made(events, seed=1), made(events, overrides=("duration=10s",), seed=1)))
     assert found == expected
     assert found.common is not None
@@ -287,7 +293,7 @@ def test_bisection_finds_what_a_look_at_every_event_finds(
     shared = data.draw(st.integers(0, len(first)))
     second = first[:shared] + second
     one, other = _journal(first, every), _journal(second, every)
-    window = window_of(one.checkpoints, other.checkpoints)
+    window = find_divergence_window(one.checkpoints, other.checkpoints)
     differs = [
         place for place in range(max(len(first), len(second))) if first[place : place + 1] != second[place : place + 1]
     ]
@@ -297,7 +303,7 @@ def test_bisection_finds_what_a_look_at_every_event_finds(
     assert window is not None
     assert window.first <= differs[0] < window.end
     start = max(0, window.first - 1)
-    lines = [islice(journal.lines(), start, window.end) for journal in (one, other)]
+    lines = [islice(journal.list_lines(), start, window.end) for journal in (one, other)]
     found = locate_divergence(window, (lines[0], lines[1]), (one.facts, other.facts))
     assert found is not None
     assert found.number == differs[0]
@@ -315,9 +321,9 @@ def test_what_differs_in_the_set_up_is_before_the_first_event() -> None:
         recorder.finish()
         journals.append(recorder)
     one, other = journals
-    window = window_of(one.checkpoints, other.checkpoints)
+    window = find_divergence_window(one.checkpoints, other.checkpoints)
     assert window is not None
-    found = locate_divergence(window, (one.lines(), other.lines()), (one.facts, other.facts))
+    found = locate_divergence(window, (one.list_lines(), other.list_lines()), (one.facts, other.facts))
     assert found is not None
     assert found.number == BEFORE_FIRST
     assert found.same_event
@@ -328,19 +334,19 @@ def test_facts_of_one_instant_have_no_order() -> None:
         return [FactLine(0, time_ns, line) for time_ns, line in lines]
 
     plain = facts((1, "a"), (1, "b"), (2, "c"))
-    assert first_fact(plain, facts((1, "b"), (1, "a"), (2, "c"))) is None
-    found = first_fact(plain, facts((1, "b"), (1, "x"), (2, "d")))
+    assert find_fact_divergence(plain, facts((1, "b"), (1, "a"), (2, "c"))) is None
+    found = find_fact_divergence(plain, facts((1, "b"), (1, "x"), (2, "d")))
     assert found is not None
     assert (found.first, found.second) == (FactLine(0, 1, "a"), FactLine(0, 1, "x"))
-    found = first_fact(plain, facts((1, "a"), (1, "b"), (3, "c")))
+    found = find_fact_divergence(plain, facts((1, "a"), (1, "b"), (3, "c")))
     assert found is not None
     assert (found.first, found.second) == (plain[2], FactLine(0, 3, "c"))
-    found = first_fact(plain, plain[:2])
+    found = find_fact_divergence(plain, plain[:2])
     assert found is not None
     assert (found.first, found.second) == (plain[2], None)
-    found = first_fact(plain, facts((1, "a"), (2, "c")))
+    found = find_fact_divergence(plain, facts((1, "a"), (2, "c")))
     assert found is not None
     assert (found.first, found.second) == (plain[1], None)
-    found = first_fact(facts((1, "a"), (1, "a")), facts((1, "a"), (1, "b")))
+    found = find_fact_divergence(facts((1, "a"), (1, "a")), facts((1, "a"), (1, "b")))
     assert found is not None
     assert (found.first, found.second) == (FactLine(0, 1, "a"), FactLine(0, 1, "b"))

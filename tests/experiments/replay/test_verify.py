@@ -16,7 +16,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.verify import COST_ENTRIES, EXECUTION_ENTRIES, verify
 from feitian_sim.experiments.results.confinement import list_files
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.runs.run_folder import list_run_folders
 from tests.conftest import REPOSITORY
@@ -32,10 +32,10 @@ UNCOMPARED = EXECUTION_ENTRIES | COST_ENTRIES
 def _update_hashes(folder: Path, **entries: Any) -> None:
     for finished in list_run_folders(folder):
         digest, record = (finished / "DONE").read_text().splitlines()
-        updated = json.loads(record) | {"files": file_hashes(finished, "DONE")}
+        updated = json.loads(record) | {"files": hash_files(finished, "DONE")}
         (finished / "DONE").write_text(f"{digest}\n{json.dumps(updated)}\n")
     manifest = json.loads((folder / "manifest.json").read_text())
-    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": file_hashes(folder)} | entries))
+    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": hash_files(folder)} | entries))
 
 
 def _alter_value(value: Any) -> Any:

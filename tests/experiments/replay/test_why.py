@@ -59,8 +59,8 @@ def test_a_failed_write_leads_back_to_the_power_of_the_rack_and_its_line(writes:
     line = 1 + SCENARIO.splitlines().index(next(line for line in SCENARIO.splitlines() if "rack-power-loss" in line))
     assert found.root.startswith(POWER)
     assert found.root.endswith(f"writes.yaml:{line})")
-    assert any("r0/m0 is down" in line.what for line in found.lines())
-    assert found.lines()[-1].time_s == 10.0
+    assert any("r0/m0 is down" in line.what for line in found.format_lines())
+    assert found.format_lines()[-1].time_s == 10.0
 
 
 def test_a_write_that_never_ended_leads_back_to_what_it_waited_for(tmp_path: Path) -> None:
@@ -85,7 +85,7 @@ def test_the_repair_of_a_chunk_leads_back_to_the_silent_server(writes: Path) -> 
     chunk = Results(writes).table("pangu.repair").chunk[0]
     found = why(writes, "chunk", str(chunk))
     assert found.root.startswith(POWER)
-    assert any("pangu.server_dead r0/" in fact for line in found.lines() for fact in line.facts)
+    assert any("pangu.server_dead r0/" in fact for line in found.format_lines() for fact in line.facts)
 
 
 @pytest.mark.slow
@@ -99,7 +99,7 @@ def test_a_job_leads_back_to_the_machine_that_was_lost(tmp_path: Path) -> None:
     results = run(TEST_DATA / "job-loses-machines.yaml", output=tmp_path).directory
     found = why(results, "job", "etl.sort-0")
     assert "machine-loss of r2/m4" in found.root
-    assert len(found.lines()) < 25 < len(found.lines(unfolded=True))
+    assert len(found.format_lines()) < 25 < len(found.format_lines(unfolded=True))
 
 
 @pytest.mark.slow

@@ -20,10 +20,10 @@ from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EnvironmentFailure, FactTables
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.measures import columns, intervals, metric, tables
-from feitian_sim.kernel.measures.metric import Durations, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Durations, Tables, get_upper_bound, measure
 from feitian_sim.pangu.facts.core import Operation
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from tests.support.report.curves import reduce_tables
 from tests.tools.benchmarks.memory import READS, TABLE_READS
 
@@ -103,7 +103,7 @@ def test_columns_stay_as_they_were_when_more_facts_are_flushed(tmp_path: Path, m
     facts, seen = FactTables(bus), []
     for size in range(11):
         bus.emit(Operation("client", "web", "read", f"/{size}", size, 0, True, "late" if size > 5 else None, 0))  # type: ignore[arg-type]
-        seen.append(facts.columns("pangu.operation"))
+        seen.append(facts.view_columns("pangu.operation"))
         if size == 4:
             facts.store_in(tmp_path)
         if size == 7:
@@ -124,7 +124,7 @@ def test_long_samples_have_the_statistics_of_their_single_values(
 
     def statistics() -> list[float]:
         found = [sample.mean(), *map(sample.quantile, (0, 0.3, 0.5, 0.99, 0.999, 1))]
-        return [number for value in found for number in (value, upper_bound(value), type(value) is float)]
+        return [number for value in found for number in (value, get_upper_bound(value), type(value) is float)]
 
     grouped = statistics()
     monkeypatch.setattr(metric, "BLOCK_ROWS", 10**9)
@@ -135,7 +135,7 @@ def test_the_longest_pause_may_span_two_blocks() -> None:
     end_s = np.arange(1.0, 2 * columns.BLOCK_ROWS)
     end_s[columns.BLOCK_ROWS :] += 5
     run = Tables(lambda _: {}, duration_s=end_s[-1])
-    assert intervals.longest_pause(end_s, np.append(0, end_s[:-1]), end_s, end_s < 0, run) == 6
+    assert intervals.measure_longest_pause(end_s, np.append(0, end_s[:-1]), end_s, end_s < 0, run) == 6
 
 
 def _peak_bytes(work: Callable[[], object]) -> int:
@@ -176,7 +176,7 @@ def test_metrics_summary_and_figures_take_under_50_bytes_a_request(
         run = Tables(lambda kind: facts.get(kind, {}), duration_s=100.0, warmup_s=2.0)
 
         def present() -> None:
-            values = measure(library(loaded.scenario.measured), run)
+            values = measure(build_metric_table(loaded.scenario.measured), run)
             assert values[f"{kind.partition('.')[0]}.read_latency_s.p50"] == pytest.approx(0.5, abs=0.02)
             assert answer_of(loaded, folder, run, values).loads[0].total
             assert reduce_tables(run, [kind]).percentiles

@@ -12,10 +12,17 @@ import duckdb
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.results.confinement import check_tree, child, join_inside, output_file, remove, write_file
+from feitian_sim.experiments.results.confinement import (
+    check_tree,
+    join_child,
+    join_inside,
+    open_output_file,
+    remove,
+    write_file,
+)
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.services.odps.invariants import _engine
-from feitian_sim.services.odps.sql.engine import _connection
+from feitian_sim.services.odps.invariants import _open_engine
+from feitian_sim.services.odps.sql.engine import _ensure_connection
 
 PACKAGE = Path(feitian_sim.__file__).parent
 #: Functions and methods that create, modify or delete a file. ``open``, ``replace`` and modules are handled separately.
@@ -103,7 +110,7 @@ def test_links_and_special_files_are_rejected_below_the_root_only(tmp_path: Path
     with pytest.raises(EnvironmentFailure, match="a/dangling is a symbolic link"):
         check_tree(root)
     with pytest.raises(EnvironmentFailure, match="not a plain name"):
-        child(root, "a/b")
+        join_child(root, "a/b")
 
 
 @pytest.mark.parametrize("name", ["page", ".page.partial"])
@@ -116,7 +123,7 @@ def test_a_write_does_not_pass_through_a_hard_link(tmp_path: Path, name: str):
 def test_the_user_may_name_a_link_or_a_device_as_output(tmp_path: Path):
     (tmp_path / "link").symlink_to(tmp_path / "real")
     for path in (tmp_path / "link", Path(os.devnull)):
-        with output_file(path) as file:
+        with open_output_file(path) as file:
             file.write(b"x")
     assert (tmp_path / "real").read_bytes() == b"x"
     assert Path(os.devnull).is_char_device()
@@ -128,7 +135,7 @@ def test_one_function_opens_duckdb_connections():
     assert files == ["sql_connection.py"]
 
 
-@pytest.mark.parametrize("connect", [_engine, _connection], ids=["checker", "model"])
+@pytest.mark.parametrize("connect", [_open_engine, _ensure_connection], ids=["checker", "model"])
 def test_sql_cannot_reach_files(tmp_path: Path, connect):
     secret, new = write_file(tmp_path, "secret.csv", "a\n1\n"), tmp_path / "new.csv"
     for statement in (

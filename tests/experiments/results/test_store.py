@@ -12,7 +12,7 @@ import pytest
 
 from feitian_sim.experiments.results import store
 from feitian_sim.experiments.results.lock import FolderLock
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.results.store import locate, stage_folder, wrap_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 from tests.support.timing import HANG_TIMEOUT_S
@@ -40,7 +40,7 @@ def test_a_new_result_replaces_the_old_one_whole(tmp_path: Path) -> None:
     for text in ("old", "new"):
         with stage_folder(tmp_path, "a-1") as made:
             (made.path / f"{text}.csv").touch()
-            _fill(made.path, json.dumps({"files": file_hashes(made.path)}))
+            _fill(made.path, json.dumps({"files": hash_files(made.path)}))
             made.commit()
     assert sorted(path.name for path in (tmp_path / "a-1").iterdir()) == ["manifest.json", "new.csv"]
 

@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.replay.repetition import list_finished_runs, reload_scenario
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.store import locate
-from feitian_sim.experiments.studies.study import Point, study_of
+from feitian_sim.experiments.studies.study import Point, build_study
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.resolved import compute_overrides
@@ -89,7 +89,7 @@ def test_the_resolved_text_is_the_same_scenario(settings: list[str]) -> None:
 
 
 def test_keys_that_a_file_replaces_are_not_stored() -> None:
-    assert "ratios" not in _case("oss={}", "load=[{kind: objects, clients: 1, file: a.xml}]").resolved_yaml()
+    assert "ratios" not in _case("oss={}", "load=[{kind: objects, clients: 1, file: a.xml}]").format_resolved_yaml()
 
 
 def test_the_options_of_a_custom_alarm_rule_are_stored(tmp_path: Path) -> None:
@@ -136,11 +136,11 @@ def test_a_list_of_hosts_is_an_input(tmp_path: Path) -> None:
 def test_different_values_of_an_axis_have_different_folders() -> None:
     assert len({Point((("load", "x" * 100 + end),)).folder for end in "ab"}) == 2
     with pytest.raises(ScenarioError, match="'a/b' and 'a_b' of the axis question would share the folder"):
-        study_of("sweep", DIFFERS, (), {"question": ("a/b", "a_b")}, None, None, ())
+        build_study("sweep", DIFFERS, (), {"question": ("a/b", "a_b")}, None, None, ())
 
 
 def test_a_workload_that_its_keys_replace_gets_a_warning() -> None:
-    (warning,) = load_text(_case().resolved_yaml(), overrides=["load[0].workload=c"]).warnings
+    (warning,) = load_text(_case().format_resolved_yaml(), overrides=["load[0].workload=c"]).warnings
     assert warning.message.startswith("load[0].workload has no effect")
 
 
@@ -152,7 +152,9 @@ def test_a_workload_that_its_keys_replace_gets_a_warning() -> None:
 def test_a_variant_follows_from_the_resolved_text_and_its_settings(setting: str) -> None:
     common = (_KINDS, "pangu.redundancy=replicas-2")
     base, variant = _case(*common), _case(*common, setting)
-    again = load_text(base.resolved_yaml(), overrides=compute_overrides(base.resolved_data(), variant.scenario))
+    again = load_text(
+        base.format_resolved_yaml(), overrides=compute_overrides(base.dump_resolved_data(), variant.scenario)
+    )
     assert (again.scenario, again.config_hash) == (variant.scenario, variant.config_hash)
 
 

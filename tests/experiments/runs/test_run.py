@@ -12,7 +12,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.replay.verify import verify
-from feitian_sim.experiments.results.manifest import file_hash, total_digest
+from feitian_sim.experiments.results.manifest import combine_digests, hash_file
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs import task as running
 from feitian_sim.kernel import EnvironmentFailure, FactTables
@@ -44,7 +44,7 @@ def test_the_manifest_reports_where_it_comes_from(queue: Path, tmp_path: Path) -
     assert manifest["events"] > 100
     assert manifest["versions"]["numpy"]
     for name, about in manifest["files"].items():
-        assert file_hash(done.directory / name) == about["sha256"]
+        assert hash_file(done.directory / name) == about["sha256"]
 
 
 @pytest.mark.slow
@@ -66,7 +66,7 @@ def test_runs_are_substreams_with_an_interval_over_them(queue: Path, tmp_path: P
     digests = [record.digest for record in done.records]
     assert len(set(digests)) == 3
     assert digests[0] == run(queue, output=tmp_path / "results").digest
-    assert done.digest == total_digest(digests)
+    assert done.digest == combine_digests(digests)
     assert all(estimate.interval is not None for estimate in done.details.summary.metrics if estimate.runs == 3)
 
 
@@ -124,7 +124,7 @@ def _interrupting_in_run(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_interruption_keeps_finished_runs_apart(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     whole = run(queue, output=tmp_path / "results", runs=5).directory
     # The runs of the same code would be reused.
-    monkeypatch.setattr("feitian_sim.experiments.studies.reuse.source_hash", lambda: "other code")
+    monkeypatch.setattr("feitian_sim.experiments.studies.reuse.compute_source_hash", lambda: "other code")
     _interrupting_in_run(2, monkeypatch)
     with pytest.raises(KeyboardInterrupt) as caught:
         run(queue, output=tmp_path / "results", runs=5)

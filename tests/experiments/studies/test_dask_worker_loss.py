@@ -14,7 +14,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.results.confinement import folders_with
+from feitian_sim.experiments.results.confinement import list_folders_with
 from tests.conftest import QUEUE
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def _kill_one_busy_worker(client: Client, output: Path, marker: Path) -> None:
 
     class Killer(WorkerPlugin):
         def transition(self, key: object, start: str, finish: str, **_: object) -> None:
-            if finish == "executing" and folders_with(output, "DONE"):
+            if finish == "executing" and list_folders_with(output, "DONE"):
                 with suppress(FileExistsError):
                     marker.touch(exist_ok=False)
                     os.kill(os.getpid(), signal.SIGKILL)

@@ -12,7 +12,7 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_degraded
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 from tests.support.paths import REPOSITORY
 
 STATEMENTS = REPOSITORY / "tests" / "data" / "statements"
@@ -60,7 +60,7 @@ def test_a_withheld_value_is_reported_only_if_the_answer_uses_it(used: tuple[str
 def test_the_runs_that_end_without_a_leader_are_counted(tmp_path: Path) -> None:
     results = feitian_sim.run(NO_LEADER, output=tmp_path, jobs=1)
     crashes = results.facts("faults.started")
-    stopped = crashes[crashes["target"].isin(roles(load(NO_LEADER).scenario)["nuwa.server"])].groupby("run").size()
+    stopped = crashes[crashes["target"].isin(assign_roles(load(NO_LEADER).scenario)["nuwa.server"])].groupby("run").size()
     without_majority = stopped[stopped >= 2].index
     assert 0 not in without_majority
     assert f"in {len(without_majority)} of 8 runs: at the end, nuwa.server has no leader" in repr(results)

@@ -17,7 +17,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from feitian_sim.experiments.kinds import resume
 from feitian_sim.experiments.results.confinement import write_files
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.results.store import StagedFolder
 from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.studies import runner
@@ -66,7 +66,7 @@ def _write_studies(folder: Path, value: int) -> None:
 
 
 def _hash_results(folder: Path) -> dict[str, Any]:
-    return {name: entry for name, entry in file_hashes(folder).items() if "summary." in name or "/facts/" in name}
+    return {name: entry for name, entry in hash_files(folder).items() if "summary." in name or "/facts/" in name}
 
 
 @cache
@@ -129,7 +129,7 @@ class FolderHistory(RuleBasedStateMachine):
     @rule(source=INDEXES, neighbour=INDEXES, pattern=st.sampled_from(["{}.interrupted", ".{}.partial", "{}", "paper"]))
     def copy_folder(self, source: int, neighbour: int, pattern: str) -> None:
         original = self.choose_folder(source)
-        target = self.output / pattern.format(StagedFolder.final_name(self.choose_folder(neighbour)))
+        target = self.output / pattern.format(StagedFolder.derive_final_name(self.choose_folder(neighbour)))
         if not target.exists() and (original / "manifest.json").exists():
             shutil.copytree(original, target)
 

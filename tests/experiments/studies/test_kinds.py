@@ -21,7 +21,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.kinds import KINDS, import_kind
 from feitian_sim.experiments.replay.verify import verify
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.results.ownership import is_presentation, list_user_files
 from feitian_sim.experiments.runs import executors, run_folder
 from feitian_sim.experiments.runs.run_folder import list_run_folders
@@ -138,7 +138,7 @@ class Site:
         """Kill the command after its first task, and return the folder that is left."""
         with pytest.MonkeyPatch.context() as patch, pytest.raises(Killed):  # noqa: PT012
             for engine in (executors.InProcessEngine, executors.LocalEngine):
-                patch.setattr(engine, "outcomes", _dying(engine.outcomes))
+                patch.setattr(engine, "run_tasks", _dying(engine.run_tasks))
             patch.setattr(runner._Runner, "keep", lambda *_: None)
             invoke([*self.arguments(output), "-q", "--no-figures"])
         self._capsys.readouterr()
@@ -176,7 +176,7 @@ def _dying(outcomes: Callable[..., Iterator[Any]]) -> Callable[..., Iterator[Any
 def _results(document: Mapping[str, Any]) -> dict[str, Any]:
     """What must not depend on how a study was executed: its document, and the hashes of its tables."""
     folder = Path(document["directory"])
-    hashes = file_hashes(folder).items()
+    hashes = hash_files(folder).items()
     tables = {name: about for name, about in hashes if name.endswith((".json", ".csv")) and not is_presentation(name)}
     return {**document, "directory": folder.name, "tables": tables | {"plan.json": None}}
 
@@ -290,7 +290,7 @@ def test_verify_recomputes_every_result(
     for path, content in forged.items():
         path.write_bytes(content)
     manifest = json.loads((folder / "manifest.json").read_text())
-    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": file_hashes(folder), "diagnostics": []}))
+    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": hash_files(folder), "diagnostics": []}))
     assert {folder / name for name in verify(folder).changed_files} == {*forged, folder / "manifest.json"}
 
 
@@ -302,7 +302,7 @@ def test_other_code_keeps_the_earlier_results_beside_the_new_ones(
 ) -> None:
     site = Site(kind, tmp_path, capsys)
     killed = _done_times(site.kill("out"))
-    monkeypatch.setattr(reuse, "source_hash", lambda: "other code")
+    monkeypatch.setattr(reuse, "compute_source_hash", lambda: "other code")
     folder = Path(site.invoke(site.arguments("out"))["directory"])
     assert "reused" not in site.stderr
     assert f"kept in {folder}.earlier-1" in site.stderr

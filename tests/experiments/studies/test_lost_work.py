@@ -14,7 +14,7 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.verify import verify
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.results.ownership import list_user_files
 from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.runs.run_folder import list_run_folders
@@ -62,7 +62,7 @@ def forge(folder: Path, name: str, change: Any) -> None:
     change(document)
     (folder / name).write_text(json.dumps(document))
     manifest = json.loads((folder / "manifest.json").read_text())
-    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": file_hashes(folder)}))
+    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": hash_files(folder)}))
 
 
 @pytest.mark.slow
@@ -138,12 +138,12 @@ def test_a_file_that_is_edited_during_the_study_counts_as_the_users(queue: Path,
 @pytest.mark.slow
 def test_a_finished_result_of_other_code_is_kept(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = run(queue, output=tmp_path / "out").directory
-    before = file_hashes(folder)
-    monkeypatch.setattr(reuse, "source_hash", lambda: "other code")
+    before = hash_files(folder)
+    monkeypatch.setattr(reuse, "compute_source_hash", lambda: "other code")
     written = fail_after(9, KeyboardInterrupt(), monkeypatch)
     assert feitian_sim.resume(folder).directory == folder
     assert len(written) == 1
-    assert file_hashes(folder.with_name(f"{folder.name}.earlier-1")) == before
+    assert hash_files(folder.with_name(f"{folder.name}.earlier-1")) == before
 
 
 @pytest.mark.slow

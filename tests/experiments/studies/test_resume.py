@@ -16,9 +16,9 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.kinds import resume
-from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, one_process
+from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, create_single_process_pool
 from feitian_sim.experiments.runs.run_folder import list_run_folders
-from feitian_sim.experiments.studies.status import status_of
+from feitian_sim.experiments.studies.status import read_status
 from feitian_sim.experiments.studies.study import SOURCE
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.trust import Trust, use_trust
@@ -53,7 +53,7 @@ import os, signal
 from feitian_sim.cli.main import main
 from feitian_sim.experiments.runs.executors import LocalEngine
 
-outcomes = LocalEngine.outcomes
+outcomes = LocalEngine.run_tasks
 
 def pausing_outcomes(*arguments):
     for count, outcome in enumerate(outcomes(*arguments), 1):
@@ -61,7 +61,7 @@ def pausing_outcomes(*arguments):
             os.kill(os.getpid(), signal.SIGSTOP)
         yield outcome
 
-LocalEngine.outcomes = pausing_outcomes
+LocalEngine.run_tasks = pausing_outcomes
 main()
 """
 
@@ -101,13 +101,13 @@ def test_killed_parents_are_taken_up(longer: Path, undisturbed: str, tmp_path: P
     # A worker may have died before it renamed its folder, or may rename it now.
     before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in list_run_folders(partial)}
     assert before
-    assert status_of(partial).state == "stopped"
+    assert read_status(partial).state == "stopped"
     # As a user would name it, though it is not there yet.
     directory = tmp_path / partial.name.removesuffix(".partial")[1:]
     assert invoke(["resume", str(directory), "-j", "1", "--json", "-q", "--no-figures"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["digest"] == undisturbed
     assert before == {run: (directory / run / "DONE").stat().st_mtime_ns for run in before}
-    assert status_of(directory).state == "finished"
+    assert read_status(directory).state == "finished"
 
 
 @pytest.mark.slow
@@ -146,7 +146,7 @@ def test_a_run_that_kills_its_process_twice_is_set_aside(tmp_path: Path):
     assert [point.label for point, _ in swept.details.records] == ["random", "rack-spread"]
     (failed,) = swept.details.failed
     assert failed.reason.startswith("its process was killed 2 times")
-    assert status_of(swept.directory).state == "incomplete"
+    assert read_status(swept.directory).state == "incomplete"
     # Once the file is fixed the rest can be had.
     (tmp_path / "poison.py").write_text(POISON.replace("os.kill(os.getpid(), signal.SIGKILL)", "raise ValueError('x')"))
     with use_trust(Trust.ALL), pytest.raises(EnvironmentFailure, match="has changed since"):
@@ -171,7 +171,7 @@ def test_an_interrupted_sweep_is_taken_up(queue: Path, tmp_path: Path, monkeypat
     with pytest.raises(KeyboardInterrupt):
         sweep(queue, **options(tmp_path / "stopped"))
     (kept,) = (tmp_path / "stopped").glob("*.interrupted")
-    assert status_of(kept).finished == 4
+    assert read_status(kept).finished == 4
     monkeypatch.setattr(module, "run_once", run_once)
     resumed = resume(
         kept,
@@ -192,9 +192,9 @@ def test_a_pattern_finds_what_was_stopped(queue: Path, tmp_path: Path, capsys: p
     next(first.with_name(f".{first.name}.partial").rglob("DONE")).unlink()
     assert invoke(["resume", str(second), str(second), "-q"]) == ExitCode.DONE
     assert f"{first.name}\n" in capsys.readouterr().out
-    assert status_of(out / "queue-*-sweep").finished == 11
+    assert read_status(out / "queue-*-sweep").finished == 11
     assert invoke(["resume", str(out / "queue-*-sweep"), "-q", "--no-figures"]) == ExitCode.DONE
-    assert status_of(first).state == "finished"
+    assert read_status(first).state == "finished"
 
 
 @pytest.mark.slow
@@ -218,12 +218,12 @@ def test_only_what_belongs_together_is_taken_up(queue: Path, tmp_path: Path):
         )
     (tmp_path / "empty").mkdir()
     with pytest.raises(EnvironmentFailure, match="not the folder of a study"):
-        status_of(tmp_path / "empty")
+        read_status(tmp_path / "empty")
 
 
 @pytest.mark.slow
 def test_dask_workers_with_other_code_are_rejected(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr("feitian_sim.experiments.runs.executors.source_hash", lambda: "that of another version")
+    monkeypatch.setattr("feitian_sim.experiments.runs.executors.compute_source_hash", lambda: "that of another version")
     with pytest.raises(EnvironmentFailure, match="another feitian_sim than this process"):
         sweep(queue, axes=AXES, engine=DaskEngine(None, 1), output=tmp_path)
 
@@ -238,7 +238,7 @@ def test_a_dask_address_where_nobody_listens(queue: Path, tmp_path: Path, monkey
 @pytest.mark.slow
 def test_the_status_survives_a_run_folder_that_a_worker_renames(queue: Path, tmp_path: Path, monkeypatch):
     directory = sweep(queue, **options(tmp_path)).directory
-    finished, scandir = status_of(directory).finished, os.scandir
+    finished, scandir = read_status(directory).finished, os.scandir
     vanishing = next(directory.rglob("DONE")).parent / "vanishing"
     vanishing.mkdir()
 
@@ -248,13 +248,13 @@ def test_the_status_survives_a_run_folder_that_a_worker_renames(queue: Path, tmp
         return scandir(path)
 
     monkeypatch.setattr(os, "scandir", racing)
-    assert status_of(directory).finished == finished
+    assert read_status(directory).finished == finished
 
 
 @pytest.mark.slow
 def test_a_worker_that_died_between_tasks_is_replaced(queue: Path, tmp_path: Path) -> None:
     engine = LocalEngine(1)
-    pool = one_process()
+    pool = create_single_process_pool()
     assert pool.submit(os._exit, 1).exception() is not None
     engine._pools.append(pool)
     assert not sweep(queue, axes=AXES, engine=engine, output=tmp_path).failures

@@ -14,7 +14,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.confinement import list_files, write_files
-from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.manifest import hash_files
 from feitian_sim.experiments.results.ownership import discard_results
 from feitian_sim.experiments.studies import reuse
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
@@ -71,7 +71,7 @@ def test_a_plugin_that_only_computes_is_reused_with_the_same_libraries(
     for _ in range(2):
         run(scenario, output=tmp_path)
     assert "are reused" in capsys.readouterr().err
-    monkeypatch.setattr(reuse, "versions", lambda: {"numpy": "9.0"})
+    monkeypatch.setattr(reuse, "read_versions", lambda: {"numpy": "9.0"})
     run(scenario, output=tmp_path)
     assert "are reused" not in capsys.readouterr().err
 
@@ -128,11 +128,11 @@ def test_fresh_simulates_again(queue: Path, tmp_path: Path) -> None:
 def test_resume_keeps_another_study_with_a_related_name(queue: Path, tmp_path: Path) -> None:
     paper = Path(shutil.copytree(sweep(queue, axes=AXES, output=tmp_path).directory, tmp_path / "mine/paper"))
     (paper / "notes.md").write_text("text")
-    before = file_hashes(paper)
+    before = hash_files(paper)
     single = run(queue, output=tmp_path)
     shutil.copytree(single.directory, f"{paper}.interrupted")
     assert invoke(["resume", f"{paper}.interrupted", "--no-figures", "-q"]) == ExitCode.DONE
-    assert file_hashes(Path(f"{paper}.earlier-1")) == before
+    assert hash_files(Path(f"{paper}.earlier-1")) == before
     assert list_files(paper) == list_files(single.directory)
 
 

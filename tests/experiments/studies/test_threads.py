@@ -13,7 +13,7 @@ import pytest
 import feitian_sim
 from feitian_sim import process_lock
 from feitian_sim.experiments.runs.executors import DaskEngine
-from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.experiments.runs.same_code import build_child_environment
 from tests.support.detector_study import DETECTION, write_detector_study
 from tests.support.studies import sweep
 
@@ -49,8 +49,8 @@ def test_a_thread_waits_until_the_lock_is_released(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(process_lock._lock, "has_reported_waiting", False)
-    with ThreadPoolExecutor(1) as pool, process_lock.exclusive():
-        waiting = pool.submit(process_lock.exclusive()(lambda: "done"))
+    with ThreadPoolExecutor(1) as pool, process_lock.hold_process_lock():
+        waiting = pool.submit(process_lock.hold_process_lock()(lambda: "done"))
         while not (process_lock._lock.has_reported_waiting or waiting.done()):
             pass
         assert not waiting.done()
@@ -75,7 +75,7 @@ def test_a_dask_worker_with_four_threads_gives_the_local_results(
     command = f"-m dask worker {address} --host 127.0.0.1 --nthreads 4 --no-nanny --no-dashboard".split()
     with cluster, Client(cluster, set_as_default=False) as client, pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(library)
-        with subprocess.Popen([sys.executable, *command], env=environment(), cwd=tmp_path) as worker:
+        with subprocess.Popen([sys.executable, *command], env=build_child_environment(), cwd=tmp_path) as worker:
             try:
                 client.wait_for_workers(1)
                 assert sweep(reads, output=tmp_path, engine=DaskEngine(address, 1), **options).digest == local.digest

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.studies.axis_checks import warn_of_replaced_overrides
-from feitian_sim.experiments.studies.study import Axes, Study, study_of
+from feitian_sim.experiments.studies.study import Axes, Study, build_study
 
 SCENARIO = """
 name: today
@@ -22,7 +22,7 @@ DISKS = "cluster.machine.disks"
 def load_study(folder: Path, axes: Axes, *overrides: str) -> Study:
     path = folder / "today.yaml"
     path.write_text(SCENARIO, encoding="utf-8")
-    return study_of("sweep", str(path), overrides, axes, seed=None, runs=None, data=(), lint=False, lints_base=False)
+    return build_study("sweep", str(path), overrides, axes, seed=None, runs=None, data=(), lint=False, lints_base=False)
 
 
 def list_disks(study: Study) -> dict[str, int]:

@@ -11,8 +11,8 @@ import ruamel.yaml
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.runs.executors import engine_of
-from feitian_sim.experiments.studies.study import points_of
+from feitian_sim.experiments.runs.executors import create_engine
+from feitian_sim.experiments.studies.study import expand_axes
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load
@@ -23,7 +23,7 @@ AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "
 
 
 def test_all_combinations_the_last_axis_fastest():
-    points = points_of(AXES)
+    points = expand_axes(AXES)
     assert [dict(point.values)["cluster.machine.cores"] for point in points] == ["1", "2", "4"] * 2
     assert points[0].overrides == ("load[0].service.mean=1ms", "cluster.machine.cores=1")
 
@@ -41,7 +41,8 @@ def test_commas_within_brackets_belong_to_the_value():
 def test_several_processes_leave_what_one_leaves(queue: Path, tmp_path: Path):
     """The same digests and the same table, whatever the number of jobs."""
     swept = [
-        sweep(queue, axes=AXES, runs=2, engine=engine_of("local", jobs), output=tmp_path / str(jobs)) for jobs in (1, 2)
+        sweep(queue, axes=AXES, runs=2, engine=create_engine("local", jobs), output=tmp_path / str(jobs))
+        for jobs in (1, 2)
     ]
     one, two = swept
     assert one.digest == two.digest

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.experiments.validation.validate import list_variants
 from feitian_sim.scenario import Scenario, load
-from feitian_sim.scenario.validation_config import reference_of
+from feitian_sim.scenario.validation_config import read_reference_value
 from tests.tools.validations import PATHS
 
 #: The rules across sections take a time in proportion to the cluster. `make validate` applies them to larger ones too.
@@ -25,7 +25,7 @@ def is_large(scenario: Scenario) -> bool:
 def test_every_variant_of_a_validation_loads(path: Path):
     base = load(path, lint=False).scenario
     quantities = base.validation.quantities
-    assert all(reference_of(path, quantity) >= 0 for quantity in quantities)
+    assert all(read_reference_value(path, quantity) >= 0 for quantity in quantities)
     for variant in dict.fromkeys(variant for quantity in quantities for variant in list_variants(quantity)):
         overrides = (*variant, "validation=null")
         scenario = base

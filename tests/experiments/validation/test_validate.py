@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.shipped_scenarios import validations
+from feitian_sim.experiments.shipped_scenarios import list_validation_files
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated, validate
 from feitian_sim.kernel import ScenarioError
@@ -33,7 +33,7 @@ def _validated(queue: Path, published: str, tolerance: str, quick: str = "true")
 def test_a_value_within_its_tolerance_holds(queue: Path) -> None:
     (row,) = _validated(queue, "0", "{absolute: 0.5}")
     assert (row.name, row.published, row.simulated, row.tolerance, row.ok) == ("queue", 0.0, 0.0, 0.5, True)
-    assert set(row.document()) == {
+    assert set(row.dump()) == {
         "name", "quantity", "published", "simulated", "unit", "tolerance", "class", "verdict", "source", "ok",
     }  # fmt: skip
 
@@ -47,7 +47,7 @@ def test_a_value_outside_fails(queue: Path) -> None:
 def test_a_lower_bound_may_be_anything_up_to_what_was_measured(published: str, ok: bool, queue: Path) -> None:
     (row,) = _validated(queue, published, "{bound: lower}")
     assert (row.tolerance, row.ok) == (None, ok)
-    assert row.document()["bound"] == "lower"
+    assert row.dump()["bound"] == "lower"
 
 
 def test_what_had_not_ended_agrees_with_nothing_published(queue: Path) -> None:
@@ -60,7 +60,7 @@ def test_what_had_not_ended_agrees_with_nothing_published(queue: Path) -> None:
     )
     queue.write_text(f"{text}\nvalidation: {{quick: true, quantities: [{quantity}]}}\n")
     (row,) = validate(queue, quick=True, data=(), listener=None)
-    assert (row.ok, row.document()["at_least"]) == (False, True)
+    assert (row.ok, row.dump()["at_least"]) == (False, True)
 
 
 def _with_gap(queue: Path, published: str, gap: str, metric: str = "hardware.machine_crashes_count") -> Validated:
@@ -81,7 +81,7 @@ def test_a_known_gap_may_neither_widen_nor_close(published: str, accepted: str, 
     """The simulated value is 0, and the tolerance is 0.5."""
     row = _with_gap(queue, published, f"{{simulated: {accepted}, reason: not modelled}}")
     assert row.verdict == verdict
-    assert (row.document()["known_gap"], row.document()["accepted"]) == ("not modelled", float(accepted))
+    assert (row.dump()["known_gap"], row.dump()["accepted"]) == ("not modelled", float(accepted))
 
 
 def test_a_known_gap_fails_when_its_metric_is_missing(queue: Path) -> None:
@@ -208,7 +208,7 @@ def shelf(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (folder / "flows.csv").write_text("id,start_s,src,dst,bytes\n0,0.5,0,1,1250000000\n")
     (folder / "there.yaml").write_text(FLOWS.format(name="there", flows="flows.csv", published=0))
     (folder / "missing.yaml").write_text(FLOWS.format(name="missing", flows="published/flows.csv", published=0))
-    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.folder", lambda: folder.parent)
+    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.locate_folder", lambda: folder.parent)
     monkeypatch.chdir(tmp_path)
     return folder
 
@@ -304,10 +304,10 @@ def test_a_row_needs_exactly_one_class(row: str, queue: Path, capsys: pytest.Cap
 
 def test_names_and_files_can_be_mixed(shelf: Path) -> None:
     Path("there.yaml").touch()
-    found = validations(("there", "validation/there", "there.yaml"))
+    found = list_validation_files(("there", "validation/there", "there.yaml"))
     assert [path.resolve() for path in found] == [shelf / "there.yaml"] * 2 + [Path("there.yaml").resolve()]
     with pytest.raises(ScenarioError, match=r"there is no file missing\.yaml"):
-        validations(("missing.yaml",))
+        list_validation_files(("missing.yaml",))
 
 
 def test_a_count_of_the_layout_rejects_weighted_rows(tmp_path: Path) -> None:

@@ -76,7 +76,7 @@ def test_a_swizzle_clogs_one_by_one_and_releases_in_another_order() -> None:
     for step in range(11):
         harness.run(1 if step else 0.5)
         names = harness.network.topology.pairs
-        held.append([name for name in names if links.is_clogged(tuple(harness.network.links_of(name)))])
+        held.append([name for name in names if links.is_clogged(tuple(harness.network.get_link_pair(name)))])
     assert [len(names) for names in held] == [0, 1, 2, 3, 4, 4, 3, 2, 1, 0, 0]
     ((at, affected),) = harness.affected
     assert (at, sorted(affected.split(","))) == (SECOND, sorted(held[4]))

@@ -54,7 +54,7 @@ def test_a_torn_tail_is_a_drawn_part_of_it_and_never_damages_what_was_durable() 
     for seed in range(60):
         writer = Writer(fault("torn"), CRASH, synced=2, unsynced=4, seed=seed).run(7)
         journal = writer.journal
-        read = journal.records()
+        read = journal.list_records()
         assert read == list(range(len(read)))
         assert len(read) >= 2
         assert not journal.is_damaged
@@ -68,23 +68,23 @@ def test_a_torn_tail_is_a_drawn_part_of_it_and_never_damages_what_was_durable() 
 
 @pytest.mark.parametrize("faults", [[CRASH], [fault("torn", duration="2s"), CRASH]])
 def test_without_the_fault_a_crash_takes_the_whole_tail(faults: list[dict[str, Any]]) -> None:
-    assert Writer(*faults, synced=2, unsynced=4).run(7).journal.records() == [0, 1]
+    assert Writer(*faults, synced=2, unsynced=4).run(7).journal.list_records() == [0, 1]
 
 
 def test_what_a_torn_crash_left_survives_the_next_crash() -> None:
     again = {**CRASH, "at": "10s"}
     for seed in range(20):
         writer = Writer(fault("torn", duration="5s"), CRASH, again, unsynced=4, seed=seed)
-        left = writer.run(7).journal.records()
-        assert writer.run(12).journal.records() == left
+        left = writer.run(7).journal.list_records()
+        assert writer.run(12).journal.list_records() == left
 
 
 def test_a_lost_write_is_a_gap_that_only_reading_finds() -> None:
     writer = Writer(fault("lost-write"), synced=5).run(3)
-    read = writer.journal.records()
+    read = writer.journal.list_records()
     assert len(read) < 5 == writer.journal.count
     assert writer.journal.is_damaged
-    (what,) = writer.harness.tables.columns("hardware.disk_damaged")["what"].tolist()
+    (what,) = writer.harness.tables.view_columns("hardware.disk_damaged")["what"].tolist()
     assert what == f"record {len(read)} of log"
 
 
@@ -116,7 +116,7 @@ def test_after_a_failed_sync_the_process_starts_again_without_the_tail() -> None
     writer.run(4.55)
     assert not before.alive
     assert len(writer.synced) == 1
-    assert writer.journal.records() == [0, 1, 2]
+    assert writer.journal.list_records() == [0, 1, 2]
     assert not writer.journal.is_damaged
     writer.run(5)
     assert writer.harness.daemons[0].incarnation == 2
@@ -126,7 +126,7 @@ def test_after_a_failed_sync_the_process_starts_again_without_the_tail() -> None
     writer.run(6)
     assert writer.journal.durable_count == 4
     assert len(writer.synced) == 2
-    assert writer.harness.tables.columns("hardware.io_failed")["what"].tolist() == ["sync"]
+    assert writer.harness.tables.view_columns("hardware.io_failed")["what"].tolist() == ["sync"]
 
 
 def test_a_sync_that_failed_for_another_fails_for_all_who_had_written() -> None:
@@ -198,7 +198,7 @@ def test_a_full_disk_rejects_writes_harms_nothing_and_continues() -> None:
 
 def test_a_disk_that_is_full_already_absorbs() -> None:
     harness = Writer(fault("full", free="1kB"), fault("full", at="2s", free="2kB")).run(3).harness
-    assert harness.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had less left already"]
+    assert harness.tables.view_columns("faults.absorbed")["reason"].tolist() == ["the disk had less left already"]
 
 
 def test_io_on_a_hung_disk_ends_when_it_continues() -> None:
@@ -245,7 +245,7 @@ def test_a_readonly_disk_takes_no_writes_and_gives_what_it_has() -> None:
         writer.append(1)
     read: list[int] = []
     writer.disk.read(100, writer.owner, read.append, 1)
-    assert writer.run(3).journal.records() == [0, 1, 2]
+    assert writer.run(3).journal.list_records() == [0, 1, 2]
     assert read == [1]
     writer.run(7).append(1)
     writer.sync()
@@ -274,10 +274,10 @@ KINDS = ("torn", "lost-write", "fsync-fail", "full", "hang", "readonly", "wiped"
 def test_a_failed_disk_absorbs_all_of_them(kind: str) -> None:
     fail = {"kind": "disk-fail", "at": "1s", "replace_after": None, "target": {"disk": DISK}}
     harness = Writer(fail, fault(kind, at="2s")).run(3).harness
-    assert harness.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
+    assert harness.tables.view_columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
 
 
 @pytest.mark.parametrize("kind", ["lost-write", "misdirect", "stale-read"])
 def test_an_empty_disk_absorbs_what_needs_something_stored(kind: str) -> None:
     harness = Writer(fault(kind, at="2s"), synced=0).run(3).harness
-    assert len(harness.tables.columns("faults.absorbed")["reason"]) == 1
+    assert len(harness.tables.view_columns("faults.absorbed")["reason"]) == 1

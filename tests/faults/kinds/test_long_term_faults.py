@@ -61,13 +61,13 @@ def test_a_histogram_has_its_weights_and_is_even_between_its_edges():
 def test_disks_fail_at_the_rate_of_their_age(age, hazard):
     fault = {"kind": "disk-fail", "distribution": BATHTUB, "age": age, "replace_after": None, "target": MACHINES}
     _, tables = simulated(fault, YEAR, racks=20, per_rack=50)
-    assert is_about(len(tables.columns("hardware.disk_failed")["time_s"]), 1000 * (1 - math.exp(-hazard)))
+    assert is_about(len(tables.view_columns("hardware.disk_failed")["time_s"]), 1000 * (1 - math.exp(-hazard)))
 
 
 def test_bursts_come_at_their_rate_and_each_hits_other_machines_at_once():
     target = {**MACHINES, "mode": "fixed", "value": 3}
     fault = {"kind": "machine-crash", "rate": "1/day", "correlated": True, "duration": "1s", "target": target}
-    started = simulated(fault, YEAR)[1].columns("faults.started")
+    started = simulated(fault, YEAR)[1].view_columns("faults.started")
     bursts = Counter(started["time_s"].tolist())
     assert set(bursts.values()) == {3}
     assert is_about(len(bursts), 365.25)
@@ -77,7 +77,7 @@ def test_bursts_come_at_their_rate_and_each_hits_other_machines_at_once():
 def test_a_power_domain_fails_whole():
     target = {"power_domain": "*", "mode": "one"}
     fault = {"kind": "rack-power-loss", "rate": "1/day", "correlated": True, "by": "power-domain", "duration": "1s"}
-    affected = simulated({**fault, "target": target}, 40 * DAY)[1].columns("faults.started")["target"].tolist()
+    affected = simulated({**fault, "target": target}, 40 * DAY)[1].view_columns("faults.started")["target"].tolist()
     assert set(zip(affected[::2], affected[1::2], strict=True)) == {("r0", "r1"), ("r2", "r3"), ("r4", "r5")}
 
 
@@ -95,7 +95,7 @@ def test_a_lost_machine_is_replaced_after_its_time_and_can_be_lost_again():
     fault = {"kind": "machine-loss", "every": "3d", "replace_after": "1d", "target": {"machine": "r0/m0"}}
     _, tables = simulated(fault, 8 * DAY)
     for kind, days in (("disk_failed", [3, 6]), ("disk_replaced", [4, 7]), ("machine_restarted", [4, 7])):
-        assert (tables.columns(f"hardware.{kind}")["time_s"] / 86_400).tolist() == days
+        assert (tables.view_columns(f"hardware.{kind}")["time_s"] / 86_400).tolist() == days
 
 
 @pytest.mark.parametrize(

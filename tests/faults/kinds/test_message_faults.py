@@ -313,7 +313,7 @@ def test_the_queue_of_a_slow_nic_empties_at_full_speed_when_the_fault_ends(nic: 
     """Ten messages of 1000 bytes take a second each at 8 kbit/s, and together 8 us at 10 Gbit/s."""
     harness = MessageHarness()
     source, target = (harness.datacenter.machine(name) for name in ("r0/m0", "r1/m0"))
-    nominal = harness.network.links.nominal_bytes_per_s(harness.network.topology.route(source.index, target.index)[0])
+    nominal = harness.network.links.get_nominal_bytes_per_s(harness.network.topology.route(source.index, target.index)[0])
     harness.network.set_link(f"{nic}/nic", capacity_factor=1000 / nominal)
     got: list[tuple[int, int]] = []
 

@@ -51,7 +51,7 @@ def test_slow_factors_multiply_with_each_other_and_the_machine_and_end_alone() -
     cpu, seen = harness.first.machine.cpu, []
     for time_s in (0.5, 1.5, 2.5, 3.5, 4.5, 5.5, 6.5):
         harness.until(time_s)
-        seen.append((cpu.pace_of(harness.first.owner), cpu.pace_of(harness.neighbour.owner)))
+        seen.append((cpu.compute_slowdown(harness.first.owner), cpu.compute_slowdown(harness.neighbour.owner)))
     assert seen == [(1, 1), (2, 1), (10, 1), (30, 3), (15, 3), (5, 1), (1, 1)]
 
 
@@ -59,8 +59,8 @@ def test_a_slow_process_is_slow_in_its_next_life() -> None:
     kill = {"kind": "process-kill", "at": "2s", "restart_after": "1s", "target": one()}
     harness = Harness(slow("1s", "4s", 6), kill).until(4)
     cpu = harness.first.machine.cpu
-    assert (harness.first.incarnation, cpu.pace_of(harness.first.owner)) == (2, 6)
-    assert cpu.pace_of(harness.until(6).first.owner) == 1
+    assert (harness.first.incarnation, cpu.compute_slowdown(harness.first.owner)) == (2, 6)
+    assert cpu.compute_slowdown(harness.until(6).first.owner) == 1
 
 
 def test_in_a_storm_the_supervisor_brings_it_back_ever_later() -> None:

@@ -20,9 +20,9 @@ class Ticking:
     def __call__(self, daemon: Daemon, owner: Owner) -> None:
         def tick() -> None:
             self.ticks.setdefault(daemon.name, []).append(daemon.machine.sim.now / SECOND)
-            owner.timer(SECOND, tick)
+            owner.start_timer(SECOND, tick)
 
-        owner.timer(SECOND, tick)
+        owner.start_timer(SECOND, tick)
 
 
 def pause(at: str, duration: str | None) -> dict[str, Any]:
@@ -44,9 +44,9 @@ def test_what_waits_happens_in_its_order_and_a_timer_taken_back_meanwhile_does_n
     def boot(daemon: Daemon, owner: Owner) -> None:
         if daemon.role != ROLE or daemon.machine.name != "r0/m0":
             return
-        doomed = owner.timer(3 * SECOND, seen.append, "deadline")
+        doomed = owner.start_timer(3 * SECOND, seen.append, "deadline")
         owner.call_later(2 * SECOND, lambda: (seen.append("answer"), doomed.cancel()))
-        owner.timer(4 * SECOND, seen.append, "timer")
+        owner.start_timer(4 * SECOND, seen.append, "timer")
         daemon.machine.cpu.submit(4500 * MILLISECOND, owner, seen.append, "computed")
         owner.process(script(daemon, owner))
 
@@ -107,9 +107,9 @@ class Writing:
             number, self.number = self.number, self.number + 1
             journal.append(number, 100, owner)
             journal.sync(owner, self.reported.append, number)
-            owner.timer(SECOND, write)
+            owner.start_timer(SECOND, write)
 
-        owner.timer(SECOND, write)
+        owner.start_timer(SECOND, write)
 
 
 def crash_at(point: str, *, machine: bool, count: int = 1) -> dict[str, Any]:
@@ -126,8 +126,8 @@ def test_what_a_death_at_a_sync_leaves(point: str, machine: bool, durable: list[
     writing = Writing()
     harness = Harness(crash_at(point, machine=machine), boot=writing).until(1.5)
     journal = harness.first.machine.disks[0].journal("log")
-    assert journal.records()[: journal.durable_count] == durable
-    assert journal.records() == durable
+    assert journal.list_records()[: journal.durable_count] == durable
+    assert journal.list_records() == durable
     # Nobody was notified, in none of the cases.
     assert writing.reported == []
     # It has been started again 100 ms later and writes on; its neighbour died with the machine alone.
@@ -141,7 +141,7 @@ def test_the_death_is_at_the_counted_sync() -> None:
     writing = Writing()
     harness = Harness(crash_at("before-sync", machine=True, count=3), boot=writing).until(3.5)
     assert writing.reported == [0, 1]
-    assert harness.first.machine.disks[0].journal("log").records() == [0, 1]
+    assert harness.first.machine.disks[0].journal("log").list_records() == [0, 1]
     # It fires once.
     harness.until(10)
     assert harness.first.incarnation == 2

@@ -39,7 +39,7 @@ class _Waits:
             if self.point == "sync":
                 machine.disks[0].sync(owner, ended, since_ns)
             else:
-                machine.clock.timer(owner, since_ns + MILLISECOND, ended, since_ns)
+                machine.clock.start_timer(owner, since_ns + MILLISECOND, ended, since_ns)
         return waits
 
 

@@ -48,7 +48,7 @@ class Working:
 
         def work() -> None:
             cpu.submit(10 * MILLISECOND, owner, done, sim.now)
-            owner.timer(100 * MILLISECOND, work)
+            owner.start_timer(100 * MILLISECOND, work)
 
         def done(since_ns: int) -> None:
             self.took_ms.setdefault(daemon.name, []).append((sim.now - since_ns) / MILLISECOND)
@@ -77,7 +77,7 @@ def test_it_runs_away_in_its_next_life_too() -> None:
     assert cpu.busy == 0
     assert harness.until(3.5).first.machine.cpu.busy == 1
     assert harness.until(10).first.machine.cpu.busy == 1
-    assert cpu.jobs_of(harness.first.owner) == (0, 0)
+    assert cpu.count_jobs(harness.first.owner) == (0, 0)
 
 
 def test_a_leak_needs_a_process_and_a_speed() -> None:

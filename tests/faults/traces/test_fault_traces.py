@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.faults.traces.formats import TraceConfig
 from feitian_sim.faults.traces.replay import TraceReading, check_trace, read_trace
-from feitian_sim.faults.traces.rows import instant_ns
+from feitian_sim.faults.traces.rows import parse_instant_ns
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import HOUR, MINUTE, SECOND, ScenarioError
 
@@ -185,10 +185,13 @@ def test_a_missing_trace_says_what_it_is_and_where_it_is_published(tmp_path: Pat
 
 
 def test_times_are_exact() -> None:
-    winter, summer = instant_ns("2019-03-10T01:30:00-0500", "iso"), instant_ns("2019-03-10T03:30:00-0400", "iso")
+    winter, summer = (
+        parse_instant_ns("2019-03-10T01:30:00-0500", "iso"),
+        parse_instant_ns("2019-03-10T03:30:00-0400", "iso"),
+    )
     assert summer - winter == HOUR
-    assert instant_ns("6/21/2005 11:00", "us") - instant_ns("6/21/2005 10:54", "us") == 6 * MINUTE
-    assert instant_ns("0.000000001", "seconds") == 1
+    assert parse_instant_ns("6/21/2005 11:00", "us") - parse_instant_ns("6/21/2005 10:54", "us") == 6 * MINUTE
+    assert parse_instant_ns("0.000000001", "seconds") == 1
 
 
 # When a trace starts, and what of it falls into a run

@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.fuxi.batched import cell
 from feitian_sim.fuxi.batched import lint as batched_lint
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.figures.run.jobs import all_attempts_of
+from feitian_sim.report.figures.run.jobs import read_all_attempts
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.fuxi.batch_scheduler import draw_jobs, format_swf
@@ -105,10 +105,10 @@ def test_a_job_whose_master_is_lost_gets_another(tmp_path: Path):
     That master first tries the Nuwa server of the lost machine, which costs 2.1 s.
     """
     path = write(tmp_path, [job("j", "0s", {"t": task(4, "20s", 4, workers=2)})], (3, 1), duration="3m")
-    machine = simulate(path, "batched").tables.column("fuxi.app_started", "machine")[0]
+    machine = simulate(path, "batched").tables.read_column("fuxi.app_started", "machine")[0]
     result = simulate(path, "batched", f"faults=[{{kind: machine-loss, at: 10s, target: {{machine: {machine}}}}}]")
     assert completions_s(result)["j.j-0"] == pytest.approx(39 + 1.2 + 2.1 + 20, abs=2)
-    assert result.tables.column("fuxi.app_started", "attempt").tolist() == [1, 2]
+    assert result.tables.read_column("fuxi.app_started", "attempt").tolist() == [1, 2]
 
 
 def draw_scenario(seed: int, folder: Path) -> Path:
@@ -146,11 +146,11 @@ def test_every_instance_of_random_jobs_succeeds_once_and_all_resources_return(se
         scheduler.check()
         assert (len(completions_s(result)), scheduler.sum_used()) == (6, (0, 0, 0)), seed
         for name, instances in result.tables.lookup("fuxi.job_ended", "job", "instances").items():
-            attempts = all_attempts_of(result.tables, name)
+            attempts = read_all_attempts(result.tables, name)
             succeeded = list(zip(attempts["task"][attempts["ok"]], attempts["instance"][attempts["ok"]], strict=True))
             assert len(set(succeeded)) == len(succeeded) == instances, (seed, name)
-        assert result.tables.column("fuxi.usage", "used")[-3:].tolist() == [0, 0, 0], seed
-        assert result.tables.column("fuxi.queue", "instances_running")[-1] == 0, seed
+        assert result.tables.read_column("fuxi.usage", "used")[-3:].tolist() == [0, 0, 0], seed
+        assert result.tables.read_column("fuxi.queue", "instances_running")[-1] == 0, seed
 
 
 @pytest.mark.slow

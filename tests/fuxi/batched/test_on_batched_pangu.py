@@ -71,7 +71,7 @@ def test_a_consumer_finds_lost_outputs_that_are_not_in_its_sample():
     }
     faults = [{"kind": "disk-fail", "at": "50s", "target": {"disk": f"r{rack}/m0/d0"}} for rack in range(5, 8)]
     result = build(describe(tasks, "fuxi.jobs.shuffle.fetches=1", "pangu.dataset=null", faults=faults)).run()
-    ended = result.facts.columns("fuxi.instance_ended")
+    ended = result.facts.view_columns("fuxi.instance_ended")
     is_first = (ended["task"] == "make") & (ended["time_s"] < 50)
     lost = sum(machine >= "r5" for machine in ended["machine"][is_first])
     assert ((ended["task"] == "make") & ended["ok"] & ~is_first).sum() == lost > 2

@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.fuxi.job.attempts import read_attempts
 from feitian_sim.fuxi.periods import list_periods
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.figures.run.jobs import all_attempts_of
+from feitian_sim.report.figures.run.jobs import read_all_attempts
 from feitian_sim.scenario import build, load_text
 
 #: Three waves of four instances. The second wave runs at 17 s.
@@ -44,8 +44,8 @@ def test_each_lost_attempt_fails_and_runs_again(faults: list[str], lost: int) ->
     assert metrics["fuxi.attempts_count"] == metrics["fuxi.instances_scheduled_count"] == 12 + lost
     assert metrics["fuxi.reruns_count"] == metrics["fuxi.attempts_failed_count"] == lost
     assert any(period.state == "task reruns" for period in list_periods(tables)) == bool(lost)
-    (job,) = set(tables.column("fuxi.job_started", "job"))
-    assert len(all_attempts_of(tables, job)["ok"]) == 12 + lost
+    (job,) = set(tables.read_column("fuxi.job_started", "job"))
+    assert len(read_all_attempts(tables, job)["ok"]) == 12 + lost
 
 
 def test_an_unfinished_job_keeps_the_attempts_of_its_first_master() -> None:

@@ -33,7 +33,7 @@ class Words:
     def size_bytes(self) -> int:
         return 1024 * len(self.counts)
 
-    def part(self, pattern: str, number: int, parts: int) -> Words:
+    def select_part(self, pattern: str, number: int, parts: int) -> Words:
         if pattern == "shuffle":
             return Words(tuple(count for count in self.counts if crc32(count[0].encode()) % parts == number))
         size = len(self.counts)

@@ -281,7 +281,7 @@ def test_f7_a_users_own_program_says_what_instances_compute_and_leave() -> None:
     assert harness.ends["job"].state == "finished"
     assert _job(harness)["critical_s"] == 5.0
     assert _job(harness)["work_s"] == 12.0
-    assert "is not loaded" in harness.jobs.rejection_reason(
+    assert "is not loaded" in harness.jobs.explain_rejection(
         parse_job({"name": "other", "tasks": {"map": {"instances": 1, "program": "x.py:X"}}}), harness.config
     )
 
@@ -301,11 +301,11 @@ def test_a_job_whose_snapshot_would_not_fit_is_rejected_at_once() -> None:
     """A million instances whose outputs must be found again; without outputs they would do."""
     harness = JobHarness()
     outputs = JobPlan("large", (TaskPlan("map", 1_000_000, ONE), TaskPlan("end", 1, ONE, (EdgePlan(0),))))
-    assert "a snapshot of its 1,000,001 instances may take 4,125,0" in harness.jobs.rejection_reason(
+    assert "a snapshot of its 1,000,001 instances may take 4,125,0" in harness.jobs.explain_rejection(
         outputs, harness.config
     )
-    assert not harness.jobs.rejection_reason(JobPlan("large", (TaskPlan("map", 1_000_000, ONE),)), harness.config)
-    assert "no machine has" in harness.jobs.rejection_reason(
+    assert not harness.jobs.explain_rejection(JobPlan("large", (TaskPlan("map", 1_000_000, ONE),)), harness.config)
+    assert "no machine has" in harness.jobs.explain_rejection(
         JobPlan("wide", (TaskPlan("map", 1, (10**9, 1, 0)),)), harness.config
     )
 
@@ -453,7 +453,7 @@ def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
     attempts = harness.table("fuxi.instance_ended")
     assert sum(row["task"] == "map" and row["ok"] for row in attempts) == 40 + lost
     assert not [row for row in attempts if row["reason"] == INPUT_LOST]
-    assert harness.datacenter.network.traffic()["disk-read"] == pytest.approx(40 * 20 * MIB, rel=0.01)
+    assert harness.datacenter.network.sum_traffic_bytes()["disk-read"] == pytest.approx(40 * 20 * MIB, rel=0.01)
 
 
 @pytest.mark.slow

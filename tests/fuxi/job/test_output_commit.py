@@ -74,7 +74,7 @@ def test_jobs_add_to_a_shared_directory(model):
 
 
 def _subscribe(sim: Simulation) -> None:
-    for kind, handler in OneAttemptIsVisible().subscriptions().items():
+    for kind, handler in OneAttemptIsVisible().build_subscriptions().items():
         sim.facts.subscribe(kind, handler)
 
 

@@ -85,7 +85,7 @@ def _stage(
     energy = datacenter.energy.sum_joules(datacenter.network.sum_carried())
     idle_watts = {"disks": 200 * 5.7, "switches": 6 * 184}
     work = {part: energy[part] - watts * sim.now / SECOND for part, watts in idle_watts.items()}
-    return ends, datacenter.network.traffic(), shuffles.transfers + shuffles.bundles, work
+    return ends, datacenter.network.sum_traffic_bytes(), shuffles.transfers + shuffles.bundles, work
 
 
 @pytest.mark.slow

@@ -19,10 +19,10 @@ _PLACES = [Place(f"m{number}", f"r{rack}") for number, rack in enumerate(RACKS)]
 def _context(scheduler):
     return (
         [scheduler.free(machine) for machine in range(len(RACKS))],
-        {app: scheduler.holdings(app) for app in APPS},
+        {app: scheduler.count_grants(app) for app in APPS},
         sorted(scheduler.list_waiting()),
         {name: (group.used, group.minimum, group.maximum) for name, group in scheduler.groups.items()},
-        scheduler.capacity(),
+        scheduler.get_total_capacity(),
     )
 
 
@@ -79,7 +79,7 @@ def test_adopted_and_registered_books_are_the_same(fairness, groups):
         assert new.hold(False) == []
         assert _context(new) == _context(pair.fast)
         # From here on the two decide alike.
-        for app, unit, machine, count in [(a, u, m, n) for a in APPS for (u, m), n in new.holdings(app=a).items()]:
+        for app, unit, machine, count in [(a, u, m, n) for a in APPS for (u, m), n in new.count_grants(app=a).items()]:
             assert new.release(app, unit, machine, count, 1) == pair.fast.release(app, unit, machine, count, 1)
             assert _context(new) == _context(pair.fast)
             new.check()
@@ -107,7 +107,7 @@ def test_what_runs_is_adopted_even_beyond_the_capacity_and_of_nobody_known():
     assert scheduler.hold(False) == []
     assert [move.count for move in scheduler.release("stranger", 1, 0, 3, 1)] == [2]
     assert [move.count for move in scheduler.release("stranger", 1, 0, 2, 1)] == [2]
-    assert scheduler.holdings("stranger") == {}
+    assert scheduler.count_grants("stranger") == {}
     assert "stranger" not in scheduler._apps
     scheduler.check()
 

@@ -26,7 +26,7 @@ def _shared(whole, demands, fairness, machines=1):
         scheduler.change_requests(f"a{number}", [UnitDemand(1, count, vector)], 0)
     scheduler.hold(False)
     scheduler.check()
-    return [sum(scheduler.holdings(f"a{number}").values()) for number in range(len(demands))]
+    return [sum(scheduler.count_grants(f"a{number}").values()) for number in range(len(demands))]
 
 
 def _water_filled(capacity, demands):

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.fuxi.resources import fits
 from feitian_sim.fuxi.scheduler import free_index
-from feitian_sim.fuxi.scheduler.free_index import LEVELS, FreeIndex, machines_of, next_machine
+from feitian_sim.fuxi.scheduler.free_index import LEVELS, FreeIndex, choose_next_machine, list_machines_in_mask
 from feitian_sim.fuxi.scheduler.machine_choice.pack import PackChoice
 from feitian_sim.fuxi.scheduler.machine_choice.spread import SpreadChoice
 from feitian_sim.kernel import Simulation
@@ -17,8 +17,8 @@ from tests.support.fuxi.vectors import how_many
 
 
 def test_the_next_machine_is_looked_for_around_the_end():
-    assert [next_machine(0b1001000, start) for start in range(8)] == [3, 3, 3, 3, 6, 6, 6, 3]
-    assert list(machines_of(0b1001000)) == [3, 6]
+    assert [choose_next_machine(0b1001000, start) for start in range(8)] == [3, 3, 3, 3, 6, 6, 6, 3]
+    assert list(list_machines_in_mask(0b1001000)) == [3, 6]
 
 
 @pytest.mark.slow
@@ -53,7 +53,7 @@ def test_room_is_found_as_by_looking_at_every_machine(rungs, monkeypatch):
                 assert shape.fit(free) == how_many(shape.vector, free)
             if has and index.open >> other & 1:
                 expected.append(other)
-        assert list(machines_of(index.with_room(shape))) == expected
+        assert list(list_machines_in_mask(index.with_room(shape))) == expected
     assert sum(level.bit_count() for level in index.levels) == machines
 
 
@@ -83,6 +83,9 @@ def test_best_and_worst_fit_agree_with_brute_force_on_machines_of_several_sizes(
             index.set_capacity(machine, (size,))
             index.show(machine, (int(rng.choice([size, rng.integers(size + 1)])),))
         if candidates := index.with_room(shape):
-            left = {machine: (index.free(machine)[0] - amount) / sizes[machine] for machine in machines_of(candidates)}
+            left = {
+                machine: (index.free(machine)[0] - amount) / sizes[machine]
+                for machine in list_machines_in_mask(candidates)
+            }
             chosen = policy.choose(SimpleNamespace(index=index, latest=-1, stream=stream), candidates, shape)
             assert left[chosen] == pytest.approx(best(left.values()), abs=2 / LEVELS)

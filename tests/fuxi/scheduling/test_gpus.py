@@ -35,7 +35,7 @@ def _cell(gpus: list[tuple[int, str]], **config: object) -> Scheduler:
     scheduler = Scheduler(places, GPUS, ScheduleConfig.model_validate(config), stream=stream)
     for machine, (count, model) in enumerate(gpus):
         amounts = {"cpu": 64_000, "memory": 64, "gpu": 1000 * count, f"gpu.{model}": 1000 * count}
-        scheduler.add_machine(machine, GPUS.vector(amounts))
+        scheduler.add_machine(machine, GPUS.build_vector(amounts))
     return scheduler
 
 
@@ -44,7 +44,7 @@ def _request(
 ) -> dict[int, int]:
     scheduler.add_app(app, "somebody")
     amounts = {"cpu": 1000, "memory": 1, "gpu": gpu} | ({f"gpu.{model}": gpu} if model else {})
-    moves = scheduler.change_requests(app, [UnitDemand(1, count, GPUS.vector(amounts), priority)], 0)
+    moves = scheduler.change_requests(app, [UnitDemand(1, count, GPUS.build_vector(amounts), priority)], 0)
     return {move.machine: move.count for move in moves if move.app == app}
 
 
@@ -67,14 +67,16 @@ def test_a_model_is_given_only_where_it_is() -> None:
 @pytest.mark.parametrize("accepted", [models for count in range(1, 5) for models in combinations("ABCD", count)])
 def test_of_several_models_any_will_do_and_no_other(accepted: tuple[str, ...]) -> None:
     """Every choice of four models, one machine of each: what is asked for more often than there is room fills these."""
-    resources = ResourcesConfig().in_cluster(ClusterConfig.model_validate(FOUR_MODELS))
+    resources = ResourcesConfig().extend_with_gpu_models(ClusterConfig.model_validate(FOUR_MODELS))
     dimensions, machine = resources.dimensions, FOUR_MODELS["machine"]
     scheduler = Scheduler([Place(f"m{number}", "r") for number in range(4)], dimensions)
     for number, model in enumerate("ABCD"):
-        scheduler.add_machine(number, resources.capacity(MachineConfig.model_validate({**machine, "gpu": model})))
+        scheduler.add_machine(number, resources.compute_capacity(MachineConfig.model_validate({**machine, "gpu": model})))
     scheduler.add_app("app", "somebody")
     requested = ResourceConfig(cpu=0.1, memory="1MB", gpu=0.5, gpu_model=(*accepted, "none-here"))
-    moves = scheduler.change_requests("app", [UnitDemand(1, 100, dimensions.vector(requested.amounts()))], 0)
+    moves = scheduler.change_requests(
+        "app", [UnitDemand(1, 100, dimensions.build_vector(requested.compute_amounts()))], 0
+    )
     assert {move.machine: move.count for move in moves} == {"ABCD".index(model): 4 for model in accepted}
     scheduler.check()
 
@@ -103,16 +105,16 @@ def test_what_is_reclaimed_for_the_sake_of_fairness_makes_a_whole_gpu_free() -> 
     for move in moves:
         scheduler.release(move.app, move.unit, move.machine, -move.count, 1)
         scheduler.check()
-    assert scheduler.holdings("poor") == {(1, 0): 1}
+    assert scheduler.count_grants("poor") == {(1, 0): 1}
 
 
 def test_a_new_fuxi_master_packs_what_it_finds_onto_the_gpus() -> None:
     """A Tubo lists what runs on its machine before the machine counts with its GPUs."""
     scheduler = _cell([(2, "T4")])
-    capacity = scheduler.capacity()
+    capacity = scheduler.get_total_capacity()
     scheduler.remove_machine(0)
     for app, gpu in (("a", 300), ("b", 300), ("c", 600), ("d", 600)):
-        scheduler.adopt(app, 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": gpu}))
+        scheduler.adopt(app, 1, 0, 1, GPUS.build_vector({"cpu": 1000, "gpu": gpu}))
     scheduler.add_machine(0, capacity)
     # 100 thousandths of each GPU are free.
     assert scheduler.free(0)[GPUS.gpu] == 100
@@ -123,10 +125,10 @@ def test_gpus_that_are_counted_twice_after_a_failover_leave_no_room_that_is_not_
     """Two whole GPUs are in use; found in this order, 600, 600 and 400, 400 do not pack as they did."""
     scheduler = _cell([(2, "T4")])
     for app, gpu in (("a", 600), ("b", 400), ("c", 400)):
-        scheduler.adopt(app, 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": gpu}))
-    scheduler.adopt("d", 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": 600}))
+        scheduler.adopt(app, 1, 0, 1, GPUS.build_vector({"cpu": 1000, "gpu": gpu}))
+    scheduler.adopt("d", 1, 0, 1, GPUS.build_vector({"cpu": 1000, "gpu": 600}))
     assert scheduler.free(0)[GPUS.gpu] == 0
-    scheduler.adopt("e", 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": 1000}))
+    scheduler.adopt("e", 1, 0, 1, GPUS.build_vector({"cpu": 1000, "gpu": 1000}))
     scheduler.release("a", 1, 0, 1, 1)
     scheduler.release("b", 1, 0, 1, 1)
     assert scheduler.free(0)[GPUS.gpu] <= 0
@@ -146,7 +148,7 @@ def test_no_unit_waits_beside_gpus_that_it_could_use(seed: int) -> None:
             _request(scheduler, app, needs[app], count=chance.randint(1, 4))
         else:
             app = chance.choice(list(needs))
-            for (unit, machine), held in scheduler.holdings(app).items():
+            for (unit, machine), held in scheduler.count_grants(app).items():
                 scheduler.release(app, unit, machine, chance.randint(1, held), number)
         scheduler.check()
         for index, machine in enumerate(scheduler._accounting.machines):
@@ -195,7 +197,7 @@ def test_random_placement_packs_the_openb_cluster_as_published(data_dir: Path) -
     scheduler = Scheduler(places, dimensions, ScheduleConfig(machine_choice="random", preempts=False), stream=stream)
     for machine, node in enumerate(nodes):
         scheduler.add_machine(machine, (int(node["cpu_milli"]), int(node["memory_mib"]), 0, 1000 * int(node["gpu"])))
-    total = scheduler.capacity()[3]
+    total = scheduler.get_total_capacity()[3]
     assert total == 6_212_000
     chance, requested, allocated = random.Random(3), 0, 0
     while requested < 1.3 * total:

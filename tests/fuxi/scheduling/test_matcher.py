@@ -73,7 +73,7 @@ def _schedule(seed: int, matcher: type[Matcher]) -> list[Move]:
             scheduler.add_app(f"j{step}", "user", draw.choice(list(scheduler.groups)), now_ns)
             moves += scheduler.change_requests(f"j{step}", [_draw_demand(draw)], now_ns)
             app = f"j{draw.randint(0, step)}"
-            for (unit, machine), count in scheduler.holdings(app).items():
+            for (unit, machine), count in scheduler.count_grants(app).items():
                 moves += scheduler.release(app, unit, machine, count, now_ns)
             moves += scheduler.on_wait_expired(now_ns)
             scheduler.check()

@@ -261,7 +261,7 @@ class _Walk:
     def held(self):
         found = {}
         for app in self.group_of:
-            for (unit, machine), count in self.scheduler.holdings(app).items():
+            for (unit, machine), count in self.scheduler.count_grants(app).items():
                 found[app, unit, machine] = count
         return found
 
@@ -271,7 +271,7 @@ class _Walk:
         for move in moves:
             if move.count > 0:
                 assert not self.closed.get(move.machine), "a closed machine got something"
-        capped = {name: group.room for name, group in scheduler.groups.items()}
+        capped = {name: group.count_room for name, group in scheduler.groups.items()}
         for app, unit, _, _ in scheduler.list_waiting():
             shape = scheduler._apps[app].units[unit].shape
             if capped[self.group_of[app]](shape) == 0:

@@ -43,7 +43,7 @@ def _reclaimed(scheduler):
 
 
 def _held(scheduler, *apps):
-    return [sum(scheduler.holdings(app).values()) for app in apps]
+    return [sum(scheduler.count_grants(app).values()) for app in apps]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,12 @@ import pytest
 
 from feitian_sim.fuxi.messages import Preference, UnitDemand
 from feitian_sim.fuxi.resources import Dimensions
-from feitian_sim.fuxi.scheduler.config import ScheduleConfig, fairness_from, machine_choice_from, preemption_from
+from feitian_sim.fuxi.scheduler.config import (
+    ScheduleConfig,
+    build_fairness_policy,
+    build_machine_choice,
+    build_preemption_policy,
+)
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied, Place, Scheduler, UnitRejected
 
 _ONE = (1, 1, 0)
@@ -47,7 +52,7 @@ def test_f3_any_number_of_virtual_resources_count_like_the_physical_ones():
     names = tuple(f"licence{number}" for number in range(5))
     dimensions = Dimensions(names)
     scheduler = _cell(2, (100, 100, 100, 9, 9, 9, 2, 9), dimensions)
-    vector = dimensions.vector({"cpu": 1, "licence3": 1})
+    vector = dimensions.build_vector({"cpu": 1, "licence3": 1})
     assert _requests(scheduler, "app", 10, vector) == {0: 2, 1: 2}
     assert scheduler.free(0) == (98, 100, 100, 9, 9, 9, 0, 9)
 
@@ -99,7 +104,7 @@ def test_a_lost_machine_is_reported_and_requested_again():
     moves = scheduler.remove_machine(0)
     assert [(move.machine, move.count, move.reason) for move in moves] == [(0, -8, "machine-gone")]
     assert scheduler.release("app", 1, 0, 8, 0) == []
-    assert scheduler.capacity() == (10, 10, 0)
+    assert scheduler.get_total_capacity() == (10, 10, 0)
     assert {m.machine: m.count for m in scheduler.change_requests("app", [UnitDemand(1, 8)], 1)} == {1: 6}
     scheduler.check()
 
@@ -120,7 +125,7 @@ def test_a_group_at_its_maximum_is_served_when_it_gives_something_back_anywhere(
     scheduler = _cell(2, groups=groups)
     assert sum(_requests(scheduler, "app", 10).values()) == 10
     _requests(scheduler, "picky", 5, avoid=("m0",))
-    place = next(iter(scheduler.holdings("app")))[1]
+    place = next(iter(scheduler.count_grants("app")))[1]
     (grant,) = scheduler.release("app", 1, place, 1, 0)
     assert (grant.app, grant.machine) == ("picky", 1)
 
@@ -160,7 +165,11 @@ def test_a_registration_replaces_all_wishes():
 
 @pytest.mark.parametrize(
     ("part", "wrong", "near"),
-    [(fairness_from, "drff", "drf"), (machine_choice_from, "spreed", "spread"), (preemption_from, "largets", "largest")],
+    [
+        (build_fairness_policy, "drff", "drf"),
+        (build_machine_choice, "spreed", "spread"),
+        (build_preemption_policy, "largets", "largest"),
+    ],
 )
 def test_an_unknown_policy_is_rejected_with_the_nearest_name(part, wrong, near):
     with pytest.raises(ValueError, match=f"called '{wrong}'.*did you mean '{near}'"):

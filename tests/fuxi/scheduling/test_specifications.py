@@ -169,12 +169,12 @@ def test_each_group_gets_its_minimum_and_borrows_up_to_its_maximum():
             scheduler.add_app(name, "user", name)
             scheduler.change_requests(name, [UnitDemand(1, demand, (1000, 0, 0), draw.randrange(3))], 0)
         guaranteed = {name: min(demands[name], minimums[name]) for name in demands}
-        owed = sum(max(0, guaranteed[name] - sum(scheduler.holdings(name).values())) for name in demands)
+        owed = sum(max(0, guaranteed[name] - sum(scheduler.count_grants(name).values())) for name in demands)
         moves = scheduler.wake(0)
         assert -sum(move.count for move in moves) == owed, seed
         for move in moves:
             scheduler.release(move.app, 1, move.machine, -move.count, 0)
-        held = {name: sum(scheduler.holdings(name).values()) for name in demands}
+        held = {name: sum(scheduler.count_grants(name).values()) for name in demands}
         assert all(guaranteed[name] <= held[name] <= maximums[name] for name in demands), seed
         assert sum(held.values()) == min(100, sum(min(demands[name], maximums[name]) for name in demands)), seed
 
@@ -187,7 +187,7 @@ def test_a_reservation_is_for_the_earliest_start_and_withholds_just_enough():
         count = state.draw.randint(1, 6)
         if state.request(job, count):
             continue
-        *units, gang = state.scheduler.inspect().units()
+        *units, gang = state.scheduler.inspect().list_units()
         accounting = state.scheduler._accounting
 
         drained = plan_by_draining(accounting, gang, count, ())

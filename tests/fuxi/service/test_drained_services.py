@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.kernel import MILLISECOND
 from tests.support.fuxi.drains import Drainer
 from tests.support.fuxi.service_harness import KEYS, ServiceHarness, described
@@ -25,7 +25,7 @@ class Requester:
             requested_ns = self._harness.sim.now
             self.unanswered += 1
             self._harness.client.query(
-                integer_key(key), lambda answered, _, since=requested_ns: self._ended(answered, since)
+                encode_integer_key(key), lambda answered, _, since=requested_ns: self._ended(answered, since)
             )
 
     def _ended(self, answered: object, since_ns: int) -> None:
@@ -102,7 +102,7 @@ def test_a_drain_without_another_place_says_what_it_waits_for_until_the_machine_
     drainer.drain(machine)
     harness.run(10)
     assert machine not in drainer.ended
-    (waiting,) = harness.sim.unfinished.facts()
+    (waiting,) = harness.sim.unfinished.list_facts()
     assert (waiting.ends_as, waiting.what) == ("fuxi.machine_drained", "service kv")
     assert harness.owners.whole()
     # Another operator returns it.
@@ -111,5 +111,5 @@ def test_a_drain_without_another_place_says_what_it_waits_for_until_the_machine_
     harness.run(10)
     assert other.ended == {"r9/m9": "there is no such machine", machine: ""}
     assert drainer.ended[machine] == "the machine was returned to service"
-    assert not list(harness.sim.unfinished.facts())
+    assert not list(harness.sim.unfinished.list_facts())
     assert harness.owners.whole()

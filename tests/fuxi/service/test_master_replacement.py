@@ -72,26 +72,26 @@ def measure_longest_request_s(result: RunResult) -> float:
 def test_a_service_master_is_replaced_before_a_lease_ends(faults: list[str]) -> None:
     result = run_with(faults)
     assert measure_longest_request_s(result) < 1
-    assert not len(result.tables.column("fuxi.partition_unloaded", "time_s"))
-    assert len(result.tables.column("fuxi.service_started", "time_s")) == 2
+    assert not len(result.tables.read_column("fuxi.partition_unloaded", "time_s"))
+    assert len(result.tables.read_column("fuxi.service_started", "time_s")) == 2
 
 
 def test_a_service_master_whose_proxy_is_dead_is_replaced_before_a_lease_ends() -> None:
     result = run_with(["{kind: process-kill, at: 20s, target: {role: kuafu.proxy, machine: r0/m0}}"])
     assert measure_longest_request_s(result) < 1
-    assert len(result.tables.column("fuxi.service_started", "time_s")) == 2
+    assert len(result.tables.read_column("fuxi.service_started", "time_s")) == 2
 
 
 def test_a_failover_of_the_fuxi_master_replaces_no_healthy_service_master() -> None:
     result = run_with([FUXI_MASTER_FAILS.format("11s")], "duration=35s")
-    assert len(result.tables.column("fuxi.service_started", "time_s")) == 1
+    assert len(result.tables.read_column("fuxi.service_started", "time_s")) == 1
 
 
 @pytest.mark.parametrize("lease", ["15s", "45s"])
 def test_a_worker_whose_tubo_is_dead_hands_its_partitions_over_at_once(lease: str) -> None:
     fault = "{kind: process-kill, at: 15s, target: {role: fuxi.tubo, application: ots, mode: one}}"
     result = run_with([fault], f"fuxi.services.lease={lease}", "duration=65s")
-    assert len(result.tables.column("fuxi.partition_unloaded", "time_s")) == 1
+    assert len(result.tables.read_column("fuxi.partition_unloaded", "time_s")) == 1
     assert measure_longest_request_s(result) < 1
 
 

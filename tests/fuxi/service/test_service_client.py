@@ -42,7 +42,7 @@ class Harness:
         self.calls.append(self.sim.now // MILLISECOND)
         self.owner.call_later(deadline_ns, failed, CallError("deadline", address))
 
-    def counters(self, _: str) -> ServiceCounters:
+    def get_counters(self, _: str) -> ServiceCounters:
         return ServiceCounters()
 
     def open(self, then: Callable[[], object]) -> None:

@@ -12,7 +12,7 @@ from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.service.hotspot import HotLimits, Merge, Move, PartitionView, Split, SplitOrMove, WorkerView
 from feitian_sim.fuxi.service.messages import Holds, PartitionLoad, Renew
 from feitian_sim.fuxi.service.service_master import ServiceMaster
-from feitian_sim.fuxi.service.table import Partition, Routes, Table, decode_table, integer_key, new_table
+from feitian_sim.fuxi.service.table import Partition, Routes, Table, create_table, decode_table, encode_integer_key
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
 
@@ -38,7 +38,7 @@ class World:
         self.description = described(instances, **partitions)
         of = self.description.partitions
         assert of is not None
-        self.file: Table = new_table(of.first_keys(), 1)
+        self.file: Table = create_table(of.compute_first_keys(), 1)
         self.core = self.new_master(1)
         #: worker -> (attempt, number, {partition: token}), and its machine.
         self.has: dict[int, tuple[int, int, dict[int, int]]] = {}
@@ -57,7 +57,7 @@ class World:
             self.moves += effects.moved
             for row in effects.middles:
                 middle = (int.from_bytes(row.low) + (int.from_bytes(row.high) or 600)) // 2
-                self.core.split(row, integer_key(middle), self.now_ns)
+                self.core.split(row, encode_integer_key(middle), self.now_ns)
             for (machine, _), numbers in effects.starts.items():
                 for number in numbers:
                     self.has[number], self.machine[number] = (0, 0, {}), machine
@@ -99,7 +99,7 @@ class World:
             self.now_ns += SECOND
             for worker in renewing:
                 self.renew(worker)
-            if self.now_ns >= self.core.next_check_ns():
+            if self.now_ns >= self.core.compute_next_check_ns():
                 self.core.wake(self.now_ns)
             self.act()
 
@@ -128,12 +128,13 @@ def _problems(table: Table) -> list[str]:
 
 
 def test_a_table_is_its_bytes_and_says_where_it_is_wrong() -> None:
-    table = new_table([b"", b"\x00", b"a", b"aa"], 1)
+    table = create_table([b"", b"\x00", b"a", b"aa"], 1)
     table = replace(table, partitions=(*table.partitions[:3], replace(table.partitions[3], parents=(7, 8))))
     assert decode_table(table.encode()) == table
     assert len(table.encode()) < table.size_bytes
     assert not _problems(table)
-    assert [Routes(table.partitions).of(key).number for key in (b"", b"\x00", b"Z", b"a", b"a\xff", b"aa", b"b")] == [
+    keys = (b"", b"\x00", b"Z", b"a", b"a\xff", b"aa", b"b")
+    assert [Routes(table.partitions).get_partition(key).number for key in keys] == [
         1, 2, 2, 3, 4, 4, 4,
     ]  # fmt: skip
     for second, words in (
@@ -248,13 +249,13 @@ def test_a_split_covers_the_same_keys_and_stays_its_owners() -> None:
     first, *_ = world.start()
     partition = world.file.partitions[0].number
     world.core._settling.clear()
-    world.core.split(world.file.partitions[0], integer_key(30), world.now_ns)
+    world.core.split(world.file.partitions[0], encode_integer_key(30), world.now_ns)
     world.core.wake(world.now_ns)
     world.act()
     halves = [row for row in world.file.partitions if row.number > 6]
     assert [(row.low, row.high, row.worker) for row in halves] == [
-        (b"", integer_key(30), first),
-        (integer_key(30), integer_key(100), first),
+        (b"", encode_integer_key(30), first),
+        (encode_integer_key(30), encode_integer_key(100), first),
     ]
     assert partition not in world.has[first][2]
     assert {7, 8} <= set(world.has[first][2])
@@ -312,9 +313,9 @@ def test_a_new_master_does_not_look_again_and_again_while_it_waits_for_the_machi
     core = world.new_master(2)
     core.restore({}, world.now_ns)
     for _ in range(5):
-        now_ns = core.next_check_ns()
+        now_ns = core.compute_next_check_ns()
         core.wake(now_ns)
-        assert core.next_check_ns() > now_ns
+        assert core.compute_next_check_ns() > now_ns
 
 
 def test_a_worker_of_a_lost_machine_keeps_its_partitions_until_it_confirms_its_dismissal() -> None:
@@ -385,11 +386,11 @@ def test_a_hot_partition_is_split_at_its_median_and_the_least_loaded_worker_gets
                 low, high = int.from_bytes(row.low), int.from_bytes(row.high) or 600
                 loads.append(PartitionLoad(row.number, 4 * (min(high, 100) - low) if low < 100 else 1))
             world.renew(worker, tuple(loads))
-        if world.now_ns >= world.core.next_check_ns():
+        if world.now_ns >= world.core.compute_next_check_ns():
             world.core.wake(world.now_ns)
         world.act()
     assert hot not in {row.number for row in world.file.partitions}
-    owners = {row.worker for row in world.file.partitions if row.low < integer_key(100)}
+    owners = {row.worker for row in world.file.partitions if row.low < encode_integer_key(100)}
     assert len(owners) > 1
     assert {move.reason for move in world.moves} == {"placed", "moved"}
 
@@ -416,7 +417,7 @@ def test_a_partition_keeps_its_parents_until_it_is_served_and_then_their_folder_
     (first, *_) = world.start()
     (row, *_) = world.file.partitions
     world.core._settling.clear()
-    world.core.split(row, integer_key(30), world.now_ns)
+    world.core.split(row, encode_integer_key(30), world.now_ns)
     world.file = world.core.assignment.start_save()
     world.core.on_table_saved(world.now_ns)
     (order,) = world.core.take_effects().holds

@@ -11,7 +11,7 @@ from feitian_sim.fuxi.facts import ProcessEnded
 from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.service.hotspot import SplitOrMove
 from feitian_sim.fuxi.service.service_master import ServiceMaster
-from feitian_sim.fuxi.service.table import Table, new_table
+from feitian_sim.fuxi.service.table import Table, create_table
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
@@ -35,7 +35,7 @@ def _master(attempt: int = 1, table: Table | None = None, **config: Any) -> Serv
     partitions = {"role": "server", "keys": 600, "count": 6}
     service = ServiceDescription.model_validate({"name": "kv", "roles": roles, "partitions": partitions})
     assert service.partitions is not None
-    new = new_table(service.partitions.first_keys(), attempt)
+    new = create_table(service.partitions.compute_first_keys(), attempt)
     core = ServiceMaster(service, table or new, attempt, ServiceConfig.model_validate(config), SplitOrMove(), 0)
     if attempt == 1:
         core.start(0)
@@ -101,7 +101,7 @@ def test_a_role_that_has_once_come_up_is_tried_for_ever() -> None:
 @pytest.mark.parametrize("sign", ["a worker", "the table", ""])
 def test_a_later_master_ends_the_service_only_if_there_is_no_sign_that_it_ever_ran(sign: str) -> None:
     """It cannot know which roles had come up: a worker of any, or a partition that was given to one, is such a sign."""
-    given = Table(2, 5, 6, 3, new_table((b"", b"k"), 2).partitions)
+    given = Table(2, 5, 6, 3, create_table((b"", b"k"), 2).partitions)
     core = _master(2, given if sign == "the table" else None)
     if sign == "a worker":
         core.adopt(M, [WorkerState(1_000_001, 1)], 0)
@@ -135,7 +135,7 @@ def _platform(package: str, *, masters_die: str = "", per_s: int = 5) -> Platfor
 
 
 def _rows(ran: RunResult, kind: str) -> list[dict[str, Any]]:
-    columns = ran.facts.columns(kind)
+    columns = ran.facts.view_columns(kind)
     return [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
 
 

@@ -14,7 +14,7 @@ import pytest
 from feitian_sim.fuxi.service.messages import Request
 from feitian_sim.fuxi.service.plain_program import PlainPartition, PlainProgram
 from feitian_sim.fuxi.service.program import PartitionContext
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.kernel import MILLISECOND, SECOND, Stream
 from tests.support.fuxi.service_harness import KEYS, ServiceHarness, described
 
@@ -189,7 +189,7 @@ def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     assert harness.done[False] == 0
     assert harness.table("fuxi.partition_split")
     assert any(row["reason"] == "moved" for row in harness.table("fuxi.partition_moved"))
-    owners = {row[2] for row in harness.owners.served.values() if row[0] < integer_key(KEYS // 6).hex()}
+    owners = {row[2] for row in harness.owners.served.values() if row[0] < encode_integer_key(KEYS // 6).hex()}
     assert len(owners) > 1
     assert harness.owners.whole()
 
@@ -212,7 +212,7 @@ def test_a_machine_that_is_disabled_gives_its_partitions_away_before_its_workers
 def _folders(harness: ServiceHarness) -> set[str]:
     core = harness.pangu.masters.core
     assert core is not None
-    return set(core.context.state.namespace.names("/services/kv/"))
+    return set(core.context.state.namespace.list_names("/services/kv/"))
 
 
 def _partitions(harness: ServiceHarness) -> set[str]:
@@ -282,7 +282,7 @@ def test_no_two_clients_of_pangu_in_workers_have_one_name() -> None:
     runtime = harness.fuxi.machines[0].runtime
     names = []
     for _ in range(3):
-        clients = [runtime.pangu(of) for of in ("online", "normal", "background", "normal")]
+        clients = [runtime.ensure_pangu_client(of) for of in ("online", "normal", "background", "normal")]
         assert clients[1] is clients[3]
         names += [client.name for client in clients[:3]]
         runtime.daemon.kill()
@@ -294,7 +294,7 @@ class Dear(PlainProgram):
     """Keys below ten cost more."""
 
     def compute_ns(self, request: Request, draws: Stream) -> int:
-        return 50 * MILLISECOND if request.key < integer_key(10) else MILLISECOND
+        return 50 * MILLISECOND if request.key < encode_integer_key(10) else MILLISECOND
 
 
 def test_a_roles_own_code_says_what_a_request_costs() -> None:
@@ -305,7 +305,7 @@ def test_a_roles_own_code_says_what_a_request_costs() -> None:
     for key in (5, 4000):
         since_ns = harness.sim.now
         ended = lambda _, __, key=key, since_ns=since_ns: took.update({key: harness.sim.now - since_ns})  # noqa: E731
-        harness.client.query(integer_key(key), ended)
+        harness.client.query(encode_integer_key(key), ended)
         harness.run(1)
     assert took[5] - took[4000] > 40 * MILLISECOND
     other = ServiceHarness(service=described(server={"program": "kv.py:Cheap"}))
@@ -328,12 +328,12 @@ def test_what_requests_compute_later_shares_their_threads() -> None:
     """Four requests to a worker with one thread are answered one after the other."""
     harness = ServiceHarness(service=described(server={"program": "kv.py:Twice"}), own={"kv.py:Twice": Twice()})
     harness.up()
-    harness.client.query(integer_key(1), lambda *_: None)
+    harness.client.query(encode_integer_key(1), lambda *_: None)
     harness.run(1)
     since_ns, ended = harness.sim.now, []
     for key in range(1, 5):
         harness.client.query(
-            integer_key(key), lambda *_: ended.append((harness.sim.now - since_ns) // (100 * MILLISECOND))
+            encode_integer_key(key), lambda *_: ended.append((harness.sim.now - since_ns) // (100 * MILLISECOND))
         )
     harness.run(1)
     assert ended == [1, 2, 3, 4]

@@ -158,7 +158,7 @@ def test_a_nonvolatile_cache_makes_a_commit_durable_at_once(sim: Simulation, non
     journal.sync(owner, lambda: (ends.append(sim.now), disk.machine.crash("test")))
     sim.run(until=SECOND)
     assert ends == [pytest.approx(commit_ms * MILLISECOND)]
-    assert journal.records() == ["record"]
+    assert journal.list_records() == ["record"]
 
 
 @pytest.mark.parametrize("path", ["journal", "transfer"])

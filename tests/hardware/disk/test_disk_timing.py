@@ -71,7 +71,7 @@ def test_reordering_gives_the_measured_tail_at_depth_32(model, reordering, secon
     if bins := tables.columns("pangu.operation_bin"):
         latencies_s = np.repeat(bins["latency_s"], bins["count"])
     else:
-        latencies_s = tables.column("pangu.operation", "time_s") - tables.column("pangu.operation", "start_s")
+        latencies_s = tables.read_column("pangu.operation", "time_s") - tables.read_column("pangu.operation", "start_s")
     assert np.percentile(latencies_s, [50, 99]) == pytest.approx([p50_s, p99_s], rel=0.15)
 
 

@@ -38,16 +38,16 @@ def test_crash_loses_exactly_the_unsynced_tail(sim: Simulation, machine: Machine
     journal.sync(owner, nothing)
     sim.run()
     append(journal, owner, "c")
-    assert journal.records() == ["a", "b", "c"]
+    assert journal.list_records() == ["a", "b", "c"]
     machine.crash("test")
     machine.restart()
-    assert machine.disks[0].journal("log").records() == ["a", "b"]
+    assert machine.disks[0].journal("log").list_records() == ["a", "b"]
 
 
 def test_process_kill_loses_nothing(sim: Simulation, machine: Machine, journal: Journal, owner: Owner) -> None:
     append(journal, owner, "a", "b")
     owner.kill()
-    assert machine.disks[0].journal("log").records() == ["a", "b"]
+    assert machine.disks[0].journal("log").list_records() == ["a", "b"]
 
 
 def test_a_sync_that_a_crash_catches_makes_nothing_durable(
@@ -57,7 +57,7 @@ def test_a_sync_that_a_crash_catches_makes_nothing_durable(
     journal.sync(owner, pytest.fail, "the crash came first")
     sim.call_later(MILLISECOND, machine.crash, "test")
     sim.run()
-    assert journal.records() == []
+    assert journal.list_records() == []
 
 
 def test_a_sync_covers_what_was_appended_before_its_turn_and_no_more(
@@ -67,7 +67,7 @@ def test_a_sync_covers_what_was_appended_before_its_turn_and_no_more(
     journal.sync(owner, machine.crash, "at the instant of the sync's end")
     sim.call_later(MILLISECOND, append, journal, owner, "b")
     sim.run()
-    assert journal.records() == ["a"]
+    assert journal.list_records() == ["a"]
 
 
 def test_a_sync_of_one_journal_covers_the_others_of_its_disk(
@@ -86,7 +86,7 @@ def test_the_dead_and_the_down_append_nothing(sim: Simulation, machine: Machine,
     machine.restart()
     owner.kill()
     append(journal, owner, "after death")
-    assert journal.records() == []
+    assert journal.list_records() == []
 
 
 def test_a_failed_disk_takes_its_journals_along(
@@ -97,15 +97,15 @@ def test_a_failed_disk_takes_its_journals_along(
     sim.run()
     machine.disks[0].fail("wear")
     machine.disks[0].replace()
-    assert journal.records() == []
+    assert journal.list_records() == []
     append(journal, owner, "b")
     machine.crash("test")
-    assert journal.records() == []
+    assert journal.list_records() == []
 
 
 def test_records_are_a_copy(sim: Simulation, journal: Journal, owner: Owner) -> None:
     append(journal, owner, "a")
-    journal.records().clear()
+    journal.list_records().clear()
     assert journal.count == 1
 
 
@@ -118,10 +118,10 @@ def test_the_head_is_cut_and_a_sync_in_flight_covers_what_it_did(sim: Simulation
     sim.run_until(sim.now + 1)  # the sync's turn has started and covers "c", but not "d"
     append(journal, owner, "d")
     sim.run()
-    assert journal.records() == ["c", "d"]
+    assert journal.list_records() == ["c", "d"]
     assert journal.durable_count == 1
     journal.crash()
-    assert journal.records() == ["c"]
+    assert journal.list_records() == ["c"]
 
 
 def test_what_is_not_durable_cannot_be_cut(journal: Journal, owner: Owner) -> None:
@@ -133,4 +133,4 @@ def test_what_is_not_durable_cannot_be_cut(journal: Journal, owner: Owner) -> No
 def test_what_was_there_from_the_start_is_durable(journal: Journal) -> None:
     journal.preload(["a", "b"])
     journal.crash()
-    assert journal.records() == ["a", "b"]
+    assert journal.list_records() == ["a", "b"]

@@ -41,7 +41,7 @@ def test_the_first_byte_takes_as_long_as_a_message_without_bytes(transfers):
     for other in others:
         transfers.start(other.name, 0, other.index, 0)
     network = transfers.center.network
-    assert ends_ns(transfers) == {other.name: network.message_latency_ns(one, other, 0) for other in others}
+    assert ends_ns(transfers) == {other.name: network.compute_message_latency_ns(one, other, 0) for other in others}
 
 
 def test_within_a_machine_there_is_none(transfers):
@@ -59,7 +59,7 @@ def test_a_chain_takes_the_latency_of_all_its_hops_once(transfers):
 def test_links_without_machines_have_their_latency_too(sim, transfers):
     ended: list[int] = []
     network = transfers.center.network
-    way = network.topology.between_racks(0, 1)
+    way = network.topology.route_between_racks(0, 1)
     nics = [network.add_link(f"cards{end}", 10.0 * RATE, "nic") for end in range(2)]
     network.transfer_over(
         (nics[0], *way, nics[1]), 2 * RATE, on_done=lambda _: ended.append(sim.now), on_fail=lambda _, reason: None
@@ -94,7 +94,7 @@ def test_a_flow_that_ends_before_its_first_byte_leaves_no_trace(sim, transfers, 
     sim.call_later(NEAR, transfers.start, "next", 0, 2, RATE)
     assert ends_ns(transfers) == {"next": NEAR + FAR + SECOND}
     assert not flow.active
-    assert transfers.center.network.traffic()["nic"] == 2 * RATE
+    assert transfers.center.network.sum_traffic_bytes()["nic"] == 2 * RATE
 
 
 def test_a_way_that_breaks_before_the_first_byte_stalls_the_flow(sim, transfers):

@@ -105,7 +105,7 @@ def test_a_chain_that_crosses_a_nic_twice_gets_half_of_it(sim, transfers):
     transfers.start("twice", 0, 1, RATE, via=(other, one))
     sim.run()
     assert transfers.ended == {"twice": (2.0, "done")}
-    assert transfers.center.network.traffic()["nic"] == 6 * RATE
+    assert transfers.center.network.sum_traffic_bytes()["nic"] == 6 * RATE
 
 
 def test_the_core_limits_all_racks_together(sim):
@@ -114,7 +114,7 @@ def test_the_core_limits_all_racks_together(sim):
     transfers.start("back", 3, 1, RATE)
     sim.run()
     assert transfers.ended == {"there": (2.0, "done"), "back": (2.0, "done")}
-    assert transfers.center.network.traffic()["core"] == 2 * RATE
+    assert transfers.center.network.sum_traffic_bytes()["core"] == 2 * RATE
 
 
 def test_all_changes_of_an_instant_are_solved_once(sim, transfers):
@@ -269,11 +269,11 @@ def test_traffic_counts_bytes_by_class_and_reading_it_changes_nothing(sim, trans
     transfers.start("a", 0, 2, RATE)
     seen = []
     for eighth in range(1, 9):
-        sim.call_at(eighth * SECOND // 8, lambda: seen.append(network.traffic()["nic"]))
+        sim.call_at(eighth * SECOND // 8, lambda: seen.append(network.sum_traffic_bytes()["nic"]))
     sim.run()
     assert transfers.ended == {"a": (1.0, "done")}
     assert seen == [2 * RATE * eighth // 8 for eighth in range(1, 9)]
-    assert network.traffic() == {"nic": 2 * RATE, "rack": 2 * RATE, "core": 0, "disk-read": 0, "disk-write": 0}
+    assert network.sum_traffic_bytes() == {"nic": 2 * RATE, "rack": 2 * RATE, "core": 0, "disk-read": 0, "disk-write": 0}
 
 
 # Whatever happens
@@ -304,7 +304,7 @@ def eventful(seed: int, *, watched: bool = False) -> tuple[Transfers, list[Flow]
     sim.call_at(SECOND, center.machines[3].crash, "test")
     if watched:
         for sample in range(100):
-            sim.call_at(sample * SECOND // 25, center.network.traffic)
+            sim.call_at(sample * SECOND // 25, center.network.sum_traffic_bytes)
     return transfers, flows
 
 
@@ -351,7 +351,9 @@ def test_compiled_or_not_the_flows_end_at_the_same_nanosecond():
             with set_compile_mode(mode):
                 transfers, _ = eventful(seed)
                 transfers.center.sim.run()
-            ends.append((transfers.ended, transfers.center.network.traffic(), transfers.center.sim.facts.digest()))
+            ends.append(
+                (transfers.ended, transfers.center.network.sum_traffic_bytes(), transfers.center.sim.facts.digest())
+            )
     assert ends[:5] == ends[5:]
     assert sum(how == "done" for ended, *_ in ends[:5] for _, how in ended.values()) > 100
 

@@ -32,7 +32,7 @@ class Book:
 
     def update(self, started: list[int], ended: list[int], *, whole: bool) -> None:
         self.order = [slot for slot in self.order if slot not in ended]
-        self.solve(self.slots.net(self.capacity), self.order, started, ended, whole, self.slots.must_relist, 0)
+        self.solve(self.slots.prepare_net(self.capacity), self.order, started, ended, whole, self.slots.must_relist, 0)
         self.slots.must_relist = False
         for slot in ended:
             self.slots.release(slot)
@@ -71,8 +71,8 @@ def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, ali
         fresh = Book(capacity, compiled=crowd > 25)
         again = [fresh.start(*flows[slot]) for slot in book.order]
         fresh.update(again, [], whole=True)
-        ours = [book.slots.rate(slot) for slot in book.order]
-        assert ours == pytest.approx([fresh.slots.rate(slot) for slot in again], rel=1e-7)
+        ours = [book.slots.get_rate(slot) for slot in book.order]
+        assert ours == pytest.approx([fresh.slots.get_rate(slot) for slot in again], rel=1e-7)
         # Exact fractions take seconds for many flows.
         if event == 79 or (event == 159 and crowd < 100):
             # Which knows nothing of regions, nor of links that cannot bind anybody.
@@ -85,9 +85,9 @@ def test_longer_paths_and_more_flows_than_there_was_room_for():
     book = Book(np.full(64, 1e9))
     started = [book.start(tuple(range(1 + number % 40)), 1.0, float("inf")) for number in range(300)]
     book.update(started, [], whole=False)
-    assert book.slots.rate(started[0]) == pytest.approx(1e9 / 300)
+    assert book.slots.get_rate(started[0]) == pytest.approx(1e9 / 300)
     book.update([], started[:299], whole=False)
-    assert book.slots.rate(started[299]) == 1e9
+    assert book.slots.get_rate(started[299]) == 1e9
 
 
 @pytest.mark.slow
@@ -104,7 +104,7 @@ def test_the_compiled_form_gives_the_same_bits():
             assert compiled.start(*what) == started[-1]
         plain.update(started, ended, whole=False)
         compiled.update(started, ended, whole=False)
-        for ours, theirs in zip(plain.slots.net(capacity), compiled.slots.net(capacity), strict=True):
+        for ours, theirs in zip(plain.slots.prepare_net(capacity), compiled.slots.prepare_net(capacity), strict=True):
             assert ours.tobytes() == theirs.tobytes()
 
 
@@ -124,7 +124,9 @@ def test_flows_that_are_alone_get_the_bits_of_a_whole_solve(monkeypatch: pytest.
             whole.start(*what)
         quick.update(started, ended, whole=False)
         whole.update(started, ended, whole=True)
-        assert [quick.slots.rate(slot) for slot in quick.order] == [whole.slots.rate(slot) for slot in whole.order]
+        assert [quick.slots.get_rate(slot) for slot in quick.order] == [
+            whole.slots.get_rate(slot) for slot in whole.order
+        ]
     assert 100 < len(alone) < 550
 
 
@@ -142,7 +144,7 @@ def test_each_link_lists_its_flows_oldest_first_also_after_compactions(monkeypat
         started = [book.start(links, 1.0, 1e6) for links in new]
         paths.update(zip(started, new, strict=True))
         book.update(started, ended, whole=False)
-        net = book.slots.net(book.capacity)
+        net = book.slots.prepare_net(book.capacity)
         for link in range(6):
             listed = net.lists[net.link_ints[HEAD, link] : net.link_ints[TAIL, link]].tolist()
             assert listed == [slot for slot in book.order for _ in range(paths[slot].count(link))]

@@ -18,11 +18,11 @@ def solved(paths: list[list[int]], capacity: list[float], weight: list[float], c
     order = [
         slots.take(tuple(path), 1.0, share, maximum, 0) for path, share, maximum in zip(paths, weight, cap, strict=True)
     ]
-    net = slots.net(np.array(capacity))
+    net = slots.prepare_net(np.array(capacity))
     rates.update(net, order, order, [], True, False, 0)
     assert (net.link_ints[LOCAL] == NONE).all()
     assert not net.flow_ints[IS_MEMBER].any()
-    return [slots.rate(slot) for slot in order]
+    return [slots.get_rate(slot) for slot in order]
 
 
 def random_network(stream: np.random.Generator) -> tuple[list[list[int]], list[float], list[float], list[float]]:

@@ -46,9 +46,9 @@ def test_messages_take_the_time_of_the_slowest_link(sim: Simulation, name: str) 
     sim.run()
     assert log == pytest.approx([10 * count * MILLISECOND for count in range(1, 21)], abs=1.1 * MILLISECOND)
     assert log[0] == pytest.approx(
-        center.network.message_latency_ns(center.machines[0], center.machines[7], BLOCK), abs=2000
+        center.network.compute_message_latency_ns(center.machines[0], center.machines[7], BLOCK), abs=2000
     )
-    assert center.network.traffic()["rack"] == center.network.traffic()["nic"] == 2 * 20 * BLOCK
+    assert center.network.sum_traffic_bytes()["rack"] == center.network.sum_traffic_bytes()["nic"] == 2 * 20 * BLOCK
 
 
 def test_an_idle_uplink_costs_neither_latency_nor_an_event(sim: Simulation) -> None:
@@ -130,7 +130,7 @@ def test_short_flows_and_long_messages_fill_a_link_exactly(
     for _ in range(100):
         send(center, 0, 7, 2 * BLOCK, [])
     sim.run(until=2 * SECOND)
-    assert center.network.traffic()["rack"] / 2 == pytest.approx(25 * MB, rel=0.02)
+    assert center.network.sum_traffic_bytes()["rack"] / 2 == pytest.approx(25 * MB, rel=0.02)
 
 
 def measure_peak_utilization(name: str, seed: int) -> float:

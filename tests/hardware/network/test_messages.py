@@ -32,7 +32,7 @@ def test_a_message_takes_propagation_and_transmission(sim, center, target, laten
     send(center, 0, target, PACKET, log)
     sim.run()
     assert log == [latency_ns]
-    assert center.network.message_latency_ns(center.machines[0], center.machines[target], PACKET) == latency_ns
+    assert center.network.compute_message_latency_ns(center.machines[0], center.machines[target], PACKET) == latency_ns
 
 
 def test_a_message_costs_one_event_and_one_that_waits_two(sim, center):
@@ -87,7 +87,7 @@ def test_a_small_message_waits_for_the_large_one_that_is_on_the_nic(sim, center)
 def test_a_late_link_delays_its_own_messages(sim, center):
     log: list[int] = []
     center.network.set_link("r0/m0/nic", delay_ns=1_000_000)
-    assert center.network.message_latency_ns(*center.machines[:2], PACKET) == 1_030_000
+    assert center.network.compute_message_latency_ns(*center.machines[:2], PACKET) == 1_030_000
     send(center, 0, 1, PACKET, log)
     sim.run()
     assert log == [1_030_000]
@@ -124,7 +124,7 @@ def test_a_link_that_lost_capacity_takes_longer(sim, center):
     center.network.set_link("r0/m0/nic")
     # The uplink carries 2 Gbit/s when it is well: a hundredth of that takes 500 us, and overlaps with one NIC.
     center.network.set_link("r0/uplink", capacity_factor=0.01)
-    assert center.network.message_latency_ns(center.machines[0], center.machines[2], PACKET) == 540_000
+    assert center.network.compute_message_latency_ns(center.machines[0], center.machines[2], PACKET) == 540_000
 
 
 # Lost

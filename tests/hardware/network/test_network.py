@@ -17,8 +17,8 @@ def center(sim: Simulation) -> DataCenter:
 
 def test_distance_counts_machine_rack_and_beyond(center):
     machines = center.machines
-    assert [center.network.distance(machines[0], other) for other in machines] == [0, 1, 2, 2]
-    assert center.network.distance(machines[0], center.client_machines[0]) == 2
+    assert [center.network.compute_distance(machines[0], other) for other in machines] == [0, 1, 2, 2]
+    assert center.network.compute_distance(machines[0], center.client_machines[0]) == 2
 
 
 def test_overlapping_partitions_all_have_to_heal(center):

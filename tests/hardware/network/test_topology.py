@@ -23,8 +23,8 @@ def test_a_tree_has_one_way(sim):
 )
 def test_an_uplink_is_as_given_or_carries_all_nics(sim, option, rate):
     links = tree(sim, **option).network.links
-    assert links.nominal_bytes_per_s(links.names.index("r0/m0/nic/up")) == RATE
-    assert links.nominal_bytes_per_s(links.names.index("r0/uplink/up")) == rate
+    assert links.get_nominal_bytes_per_s(links.names.index("r0/m0/nic/up")) == RATE
+    assert links.get_nominal_bytes_per_s(links.names.index("r0/uplink/up")) == rate
 
 
 def test_each_link_of_a_route_starts_where_the_last_one_ended(sim, monkeypatch):
@@ -82,7 +82,7 @@ def test_running_flows_move_over_to_the_ways_that_are_left(sim):
     sim.run()
     # The first machine's NIC limits all eight; the switches' links are as fast.
     assert {how for _, how in transfers.ended.values()} == {"done"}
-    assert network.traffic()["nic"] == 8 * (RATE // 8) * 2
+    assert network.sum_traffic_bytes()["nic"] == 8 * (RATE // 8) * 2
 
 
 def test_a_fat_tree_is_cut_only_when_every_way_is(sim):

@@ -8,7 +8,7 @@ import pytest
 from pydantic import ValidationError
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, MachineConfig
-from feitian_sim.hardware.power.models import MEASURED_MACHINES, watts_at
+from feitian_sim.hardware.power.models import MEASURED_MACHINES, interpolate_watts
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.units import HOUR
 from tests.support.hardware.transfers import Transfers, tree
@@ -64,7 +64,7 @@ def test_energy_is_the_sum_over_milliseconds_of_the_power_at_the_present_load(si
         for machine in datacenter.machines:
             loads.add(machine.cpu.busy)
             load = machine.cpu.busy / machine.cpu.cores
-            summed += watts_at(curve, load) if machine.up else 7 * machine.powered
+            summed += interpolate_watts(curve, load) if machine.up else 7 * machine.powered
     sim.run_until(SECOND)
     assert used(datacenter) == pytest.approx(summed / 1000, rel=1e-9)
     assert loads == {0, 1, 2, 3, 4}
@@ -125,9 +125,9 @@ def test_a_switch_takes_its_full_power_when_all_its_links_are_full(sim: Simulati
 
 def test_measured_points_are_met_and_lines_lie_between_them() -> None:
     curve = MEASURED_MACHINES["hp-ml110-g5"]
-    assert [watts_at(curve, step / 10) for step in range(11)] == pytest.approx(list(curve))
-    assert watts_at(curve, 0.25) == pytest.approx((101 + 105) / 2)
-    assert watts_at((86, 117), 0.5) == pytest.approx(101.5)
+    assert [interpolate_watts(curve, step / 10) for step in range(11)] == pytest.approx(list(curve))
+    assert interpolate_watts(curve, 0.25) == pytest.approx((101 + 105) / 2)
+    assert interpolate_watts((86, 117), 0.5) == pytest.approx(101.5)
 
 
 @pytest.mark.parametrize(

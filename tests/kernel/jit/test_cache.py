@@ -11,7 +11,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.results.signals import interruptible
+from feitian_sim.experiments.results.signals import raise_on_signals
 from feitian_sim.kernel.jit import cache as compiled_cache
 from feitian_sim.kernel.jit import compiled
 from feitian_sim.kernel.jit.compiled import _Loop, set_compile_mode
@@ -117,7 +117,7 @@ def test_a_signal_in_a_destructor_ends_the_compilation_at_its_next_step(number, 
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(backend._LoopCompiler, "compile_extra", compile_after_signal)
-        with interruptible(), pytest.raises(KeyboardInterrupt):
+        with raise_on_signals(), pytest.raises(KeyboardInterrupt):
             _count_compilations(_new_loop())
     assert not list(tmp_path.rglob("*.nbc"))
     assert _count_compilations(_new_loop()) == 1

@@ -17,7 +17,7 @@ WAIT = Metric(
     "x.wait_s",
     "s",
     "each wait",
-    lambda tables: tables.settled("x.waited").get("wait_s"),
+    lambda tables: tables.select_after_warmup("x.waited").get("wait_s"),
     statistics=True,
     label="x",
     category="level",
@@ -27,7 +27,7 @@ EMPTY = Metric(
     "x.empty_s",
     "s",
     "nothing",
-    lambda tables: tables.column("x.empty", "wait_s"),
+    lambda tables: tables.read_column("x.empty", "wait_s"),
     statistics=True,
     label="x",
     category="level",
@@ -52,4 +52,4 @@ def test_what_has_nothing_to_measure_is_absent_not_zero() -> None:
 
 
 def test_a_statistic_has_the_unit_of_its_metric_and_a_count_has_none() -> None:
-    assert (WAIT.unit_of("x.wait_s.p95"), WAIT.unit_of("x.wait_s.count")) == ("s", "")
+    assert (WAIT.get_value_unit("x.wait_s.p95"), WAIT.get_value_unit("x.wait_s.count")) == ("s", "")

@@ -46,7 +46,7 @@ class Story:
     def chain(self, name: str, start_s: int | None = None, loads: tuple[str, ...] = ()) -> list[str]:
         """The names of the steps from this one back to the root."""
         step = next(number for number, known in self.names.items() if known == name)
-        found = CauseChains(self.causes, loads).back_from(step, None if start_s is None else start_s * SECOND)
+        found = CauseChains(self.causes, loads).trace_back(step, None if start_s is None else start_s * SECOND)
         return [self.names[event.number] for event in found if event.number in self.names]
 
 
@@ -90,8 +90,8 @@ def test_the_timer_of_a_paused_process_fires_because_it_resumes(story: Story) ->
         story.mark("resumed")
         owner.resume()
 
-    owner.timer(2 * SECOND, story.step("late"))
-    owner.timer(SECOND // 2, story.step("in time"))
+    owner.start_timer(2 * SECOND, story.step("late"))
+    owner.start_timer(SECOND // 2, story.step("in time"))
     sim.call_later(SECOND, owner.pause)
     sim.call_later(5 * SECOND, resume)
     sim.run()
@@ -146,7 +146,7 @@ def test_a_continuation_follows_from_where_it_was_made(story: Story) -> None:
 
     def start() -> None:
         story.mark("begun")
-        waiting.append(sim.continuation(story.step("ended")))
+        waiting.append(sim.wrap_continuation(story.step("ended")))
 
     sim.call_later(SECOND, start)
     sim.call_later(9 * SECOND, story.step("solved for others", (0, lambda: waiting.pop()())))
@@ -160,7 +160,7 @@ def test_a_failure_is_due_to_the_state_and_that_to_the_fault(story: Story) -> No
     def inject(target: str) -> None:
         sim.emit(Injected(target))
         story.mark(f"struck {target}")
-        sim.starts(f"{target} is silent")
+        sim.note_condition_start(f"{target} is silent")
 
     def inject_both() -> None:
         inject("m1")
@@ -184,10 +184,10 @@ def test_what_was_possible_only_late_is_due_to_what_made_it_possible(story: Stor
 
     def change() -> None:
         story.mark("changed")
-        sim.starts("table")
+        sim.note_condition_start("table")
 
     def read() -> None:
-        sim.needs("table")
+        sim.note_prerequisite("table")
         sim.call_later(SECOND, story.step("answered"))
 
     sim.call_later(since_s * SECOND, change)
@@ -226,7 +226,7 @@ def _busy(sim: Simulation) -> list[tuple[int, str]]:
         for turn in range(20):
             yield sim.timeout(draws.integer(3)) | sim.timeout(1)
             note(f"process {number} {turn}")
-            timer = owner.timer(draws.integer(4), note, f"timer {number} {turn}")
+            timer = owner.start_timer(draws.integer(4), note, f"timer {number} {turn}")
             if turn % 3 == 0:
                 timer.cancel()
             sim.call_with_priority(draws.integer(3), 1, note, f"first {number} {turn}")
@@ -252,7 +252,7 @@ def test_recording_changes_nothing(ties: bool) -> None:
 
 
 def test_a_cancelled_timer_leaves_no_step(story: Story) -> None:
-    timer: Timer = story.sim.timer(SECOND, story.step("never"))
+    timer: Timer = story.sim.start_timer(SECOND, story.step("never"))
     timer.cancel()
     story.sim.run()
     assert len(story.causes) == 1

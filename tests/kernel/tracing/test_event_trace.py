@@ -50,7 +50,7 @@ class Parcel:
     def __init__(self, handler: Any, *args: Any) -> None:
         self.handler, self.args = handler, args
 
-    def event_carried(self) -> tuple[str, Any, tuple[Any, ...]]:
+    def get_carried_event(self) -> tuple[str, Any, tuple[Any, ...]]:
         return "carrier", self.handler, self.args
 
 
@@ -60,7 +60,7 @@ def recorded(*, every: int = 4, first: int = 0, end: int | None = None) -> tuple
 
 
 def _only(recorder: EventRecorder) -> EventName:
-    (line,) = recorder.lines()
+    (line,) = recorder.list_lines()
     return line.name
 
 
@@ -68,7 +68,7 @@ def test_a_bound_method_is_named_with_its_module_owner_arguments_and_line() -> N
     sim, recorder = recorded()
     sim.call_later(5, Actor(sim).act, "text", 3, None, Actor(sim, "other"), (1, Actor))
     sim.run()
-    (line,) = recorder.lines()
+    (line,) = recorder.list_lines()
     assert (line.number, line.time_ns) == (0, 5)
     code = Actor.act.__code__
     expected = (
@@ -91,7 +91,7 @@ def test_partials_carriers_and_decorated_functions_are_opened() -> None:
     for call in calls:
         sim.call_later(1, call, 2)
     sim.run()
-    names = [line.name for line in recorder.lines()]
+    names = [line.name for line in recorder.list_lines()]
     assert {name.source for name in names} == {HERE + str(Actor.act.__code__.co_firstlineno)}
     assert [name.detail for name in names] == ["1, 2", "Actor actor, 2", "4, 5"]
     assert names[2].owner == "carrier"
@@ -117,7 +117,7 @@ def test_a_message_is_named_with_its_plain_values_and_no_address() -> None:
     for message in (Ask("/a", 3, ["x"]), object()):
         sim.call_later(0, Actor(sim).act, Envelope(message), object())
     sim.run()
-    details = [line.name.detail for line in recorder.lines()]
+    details = [line.name.detail for line in recorder.list_lines()]
     assert details == ["Envelope of Ask(/a, 3) tcp://m1, object", "Envelope of object tcp://m1, object"]
 
 
@@ -128,7 +128,7 @@ def test_what_is_built_in_has_a_name_and_no_line() -> None:
     assert tuple(_only(recorder)) == ("", "list.append", "1", "")
 
 
-@pytest.mark.parametrize("kind", ["call_later", "timer"])
+@pytest.mark.parametrize("kind", ["call_later", "start_timer"])
 def test_what_an_owner_does_is_its_own(kind: str) -> None:
     sim, recorder = recorded()
     getattr(sim.owner("daemon#2"), kind)(1, Actor(sim).act, "x")
@@ -146,7 +146,7 @@ def test_a_process_is_named_by_its_generator_and_where_it_waits(owned: bool) -> 
     else:
         sim.process(actor.live(7))
     sim.run()
-    started, first, second, condition, end = (line.name for line in recorder.lines())
+    started, first, second, condition, end = (line.name for line in recorder.list_lines())
     handler = f"{__name__}.Actor.live on "
     kinds = ["Initialize", "Timeout", "Timeout", "Condition"]
     assert [name.handler for name in (started, first, second, condition)] == [handler + kind for kind in kinds]
@@ -164,7 +164,7 @@ def _busy(sim: simpy.Environment, log: list[Any]) -> None:
     actor = Actor(sim)
     for number in range(20):
         sim.call_later(number * 3, log.append, number)
-        timer = sim.timer(number * 2, actor.act)
+        timer = sim.start_timer(number * 2, actor.act)
         if number % 3:
             timer.cancel()
         sim.process(actor.live(number))
@@ -179,7 +179,7 @@ def test_recording_changes_nothing_and_counts_as_the_simulation_does() -> None:
         _busy(sim, [])
         sim.run()
     assert recorder.count == plain.event_count == watched.event_count
-    assert plain.event_digest() == watched.event_digest()
+    assert plain.compute_event_digest() == watched.compute_event_digest()
     assert plain.facts.digest() == watched.facts.digest()
 
 
@@ -190,7 +190,7 @@ def test_a_window_is_a_part_of_all_lines_and_checkpoints_are_the_same() -> None:
         _busy(sim, [])
         sim.run()
         recorder.finish()
-        found.append((list(recorder.lines()), recorder.checkpoints, recorder.facts))
+        found.append((list(recorder.list_lines()), recorder.checkpoints, recorder.facts))
     (every, checkpoints, facts), *others = found
     assert [line.number for line in every] == list(range(len(every)))
     assert [part for part, *_ in others] == [every[5:9], []]
@@ -236,4 +236,4 @@ def test_details_survive_their_packing() -> None:
         sim.call_later(number, Actor(sim).act, text)
     sim.run()
     texts[7] = "with a separator"
-    assert [line.name.detail for line in recorder.lines()] == texts
+    assert [line.name.detail for line in recorder.list_lines()] == texts

@@ -13,15 +13,15 @@ from feitian_sim.experiments.answer.simulated_share import describe_sampling
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Segment
-from feitian_sim.kernel.measures.metric import STATISTICS, Durations, measure, upper_bound
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.metric import STATISTICS, Durations, get_upper_bound, measure
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figures.drawing.builder import Layout
 from feitian_sim.runtime import segment_stats
 from feitian_sim.scenario.platform.load_warnings import load_warnings
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
 from tests.support.pangu.batched_tables import BINS, request_bins, request_tables
 from tests.support.report.curves import reduce_tables
@@ -40,7 +40,7 @@ def test_weighted_statistics_are_those_of_the_expanded_sample(seed, finite, recu
     found, expanded = Durations(seconds, *unfinished).repeat(times), Durations(np.repeat(seconds, times), *unfinished)
     for name, statistic in STATISTICS.items():
         ours, theirs = statistic(found), statistic(expanded)
-        assert (ours, upper_bound(ours)) == pytest.approx((theirs, upper_bound(theirs))), name
+        assert (ours, get_upper_bound(ours)) == pytest.approx((theirs, get_upper_bound(theirs))), name
     if not finite + recurring:
         shares = np.linspace(0, 1, 41)
         assert [found.quantile(share) for share in shares] == pytest.approx(np.quantile(expanded.ended, shares))
@@ -80,13 +80,13 @@ def test_sparse_bins_are_divided_evenly_and_none_is_lost():
     edges = np.linspace(0, 100, 11)
     bins = [(0.0, 100.0, 1.0, 1, True, False)] * 1000 + [(50.0, 50.0, 1.0, 7, True, False)]
     rows = with_bins(request_tables(bins), edges).columns("pangu.operation")
-    assert weights(rows).sum() == 1007
+    assert get_weights(rows).sum() == 1007
     assert np.histogram(rows["time_s"][:-1], edges)[0] == pytest.approx(np.full(10, 100), abs=2)
 
 
 def _measure_around_fault(tables):
     segments = [Segment(start_s=0.0, end_s=40.0), Segment(start_s=40.0, end_s=80.0), Segment(start_s=80.0, end_s=100.0)]
-    return segment_stats.measure(requests_of(tables, "web", ["pangu.operation"], ()), segments, [[0], [1]])
+    return segment_stats.measure(collect_load_requests(tables, "web", ["pangu.operation"], ()), segments, [[0], [1]])
 
 
 def test_segments_weigh_bins():
@@ -110,7 +110,9 @@ def test_batches_of_dropped_arrivals_are_errors_of_their_own_interval():
 
 
 def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
-    facts = SimpleNamespace(kinds=lambda: ["pangu.operation_bin"], column_names=lambda _: list(request_bins(BINS)))
+    facts = SimpleNamespace(
+        list_kinds=lambda: ["pangu.operation_bin"], list_column_names=lambda _: list(request_bins(BINS))
+    )
     load = ReadLoad(kind="read", name="web", clients=1)
     assert list(load_warnings([load], (), facts, request_tables())) == []
     assert list(map(str, load_warnings([load], (), facts, request_tables(BINS[4:5])))) == [

@@ -94,7 +94,7 @@ def test_a_weighted_repair_takes_as_long_as_its_bytes_need_on_one_uplink():
 def test_a_repair_of_few_rows_is_refined_and_of_very_few_is_withheld():
     """The lost disk holds a 1,296th of the rows: about 23 of 30,000, and 12 of four times 4,000."""
     refined = run(ONE_UPLINK)
-    assert refined.tables.column(Refined.kind, "key").tolist() == [MAX_PIECES]
+    assert refined.tables.read_column(Refined.kind, "key").tolist() == [MAX_PIECES]
     assert not refined.shortfalls
     withheld = run(ONE_UPLINK, "pangu.max_pieces=4000")
     assert AT_RISK not in withheld.metrics

@@ -15,7 +15,7 @@ from feitian_sim.kernel.measures.metric import STATISTICS, Durations
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.state import GONE, SILENT
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import is_vectorised, obeying
 from feitian_sim.scenario import Loaded
@@ -121,7 +121,7 @@ def test_every_missing_piece_of_a_chunk_counts_from_the_detection(pangu, delay_s
     pangu = {**pangu, "dataset": {"bytes": "8GiB"}, "heartbeat": {"timeout": "10s"}, "repair": repair}
     runs = both(pangu, cluster={**SMALL, "racks": 5}, faults=[loss], duration="30m")
     for ran in runs:
-        repairs, whole_s = ran.facts.columns("pangu.repair"), ran.metrics["pangu.restore_after_detection_s"]
+        repairs, whole_s = ran.facts.view_columns("pangu.repair"), ran.metrics["pangu.restore_after_detection_s"]
         assert len(set(repairs["copies_left"].tolist())) > 1
         assert np.ptp(repairs["queued_s"]) < 3
         assert ran.metrics["pangu.under_replicated_chunks_count"] == 0
@@ -240,11 +240,11 @@ def test_a_burst_loses_and_reads_what_the_scheme_says_of_the_table(scheme):
     pangu = {"redundancy": scheme, "placement": "random", "dataset": {"bytes": "1200GiB"}}
     runs = BatchedRuns(loaded(pangu, cluster=HUNDRED, faults=[burst], duration="1d"))
     code, outcome = runs.layout.scheme, runs.simulate(0)
-    masks = ((runs.layout.servers() % 10 == 0) << np.arange(code.width)).sum(axis=1)
+    masks = ((runs.layout.build_server_table() % 10 == 0) << np.arange(code.width)).sum(axis=1)
     assert outcome.lost_chunks == code.count_lost(masks).sum() > 0
-    assert outcome.repaired_pieces == np.bitwise_count(masks[~code.fatal(masks)]).sum()
+    assert outcome.repaired_pieces == np.bitwise_count(masks[~code.mask_fatal(masks)]).sum()
     reads = 0
-    for mask in masks[~code.fatal(masks)].tolist():
+    for mask in masks[~code.mask_fatal(masks)].tolist():
         left = mask
         while left:
             count, piece = min((len(code.reads(piece, left)), piece) for piece in range(code.width) if left >> piece & 1)
@@ -256,7 +256,7 @@ def test_a_burst_loses_and_reads_what_the_scheme_says_of_the_table(scheme):
 def test_chunks_on_machines_that_come_back_are_unavailable_and_not_lost():
     outage = {"kind": "rack-power-loss", "at": "1m", "duration": "5m", "target": {"rack": "r[012]", "mode": "all"}}
     scenario = loaded({"placement": "random"}, faults=[outage])
-    inside = int((BatchedRuns(scenario).layout.servers() < 9).all(axis=1).sum())
+    inside = int((BatchedRuns(scenario).layout.build_server_table() < 9).all(axis=1).sum())
     metrics = build(scenario).run().metrics
     assert (metrics["pangu.unavailable_s"], metrics["pangu.chunks_unavailable_max_count"]) == (300, inside)
     assert (metrics["pangu.chunks_lost"], metrics.get("pangu.repaired_bytes", 0)) == (0, 0)
@@ -266,7 +266,7 @@ def test_chunks_on_machines_that_come_back_are_unavailable_and_not_lost():
 def test_two_silent_servers_make_a_chunk_unavailable_that_has_lost_its_third_copy():
     pangu = {"placement": "random", "repair": {"delay": "1h"}}
     layout = BatchedRuns(loaded(pangu)).layout
-    hit = layout.servers()[(layout.disks == 0).any(axis=1)]
+    hit = layout.build_server_table()[(layout.disks == 0).any(axis=1)]
     others = [server for server in hit[0].tolist() if server]
     names = [layout.view.names[server] for server in others]
     faults = [
@@ -362,9 +362,9 @@ def test_through_a_storm_every_group_and_byte_is_accounted_for(pangu):
         disks, bits = table.arrays.disks, np.arange(table.scheme.width)
         is_up = np.array([platform.pangu.view.alive[disk.machine.index] for disk in platform.pangu.disks] + [False])
         gone, away = (((disks == len(is_up) - 1) << bits).sum(axis=1), (~is_up[disks] << bits).sum(axis=1))
-        lost = table.scheme.fatal(gone)
+        lost = table.scheme.mask_fatal(gone)
         counted.append(((away == 0).sum(), ((away != 0) & ~lost).sum(), lost.sum()))
-        assert table.counts.unavailable_groups == (table.scheme.fatal(away) & ~lost).sum()
+        assert table.counts.unavailable_groups == (table.scheme.mask_fatal(away) & ~lost).sum()
         assert table.counts.lost_chunks <= table.scheme.count_lost(gone).sum() <= table.counts.lost_chunks + 3
         assert np.array_equal(np.bincount(disks.ravel(), minlength=len(is_up))[:-1], table.arrays.held[:-1])
         servers = np.sort(table.arrays.server_of[disks], axis=1)
@@ -434,7 +434,7 @@ def test_the_rebalancer_fills_added_machines():
 def test_a_policy_says_of_many_rows_what_it_says_of_each(name, sim):
     view = ClusterView([f"s{server}" for server in range(24)], np.arange(24) // 3, np.arange(24) // 6, [10**12] * 24)
     view.alive[:] = True
-    policy, stream = placement_from(name), sim.stream("test")
+    policy, stream = create_placement_policy(name), sim.stream("test")
     policy.prepare(view, 3, stream)
     placed = policy.place_many(view, 100, 3, stream, np.ones(100, dtype=np.int64)).astype(np.int64)
     rows = np.concatenate([placed, (stream.uniforms(1500) * 24).astype(np.int64).reshape(-1, 3)])
@@ -481,7 +481,7 @@ def test_all_servers_of_a_small_cluster_share_equally_many_chunks(sim):
     """480 chunks of a server over 6 others: 80 each, with a standard deviation of at most 9."""
     view = ClusterView([f"s{number}" for number in range(8)], np.arange(8) // 2, np.arange(8) // 2, [10**12] * 8)
     view.alive[:] = True
-    rows = placement_from("pangu").place_many(view, 1920, 2, sim.stream("test"), np.full(1920, CHUNK))
+    rows = create_placement_policy("pangu").place_many(view, 1920, 2, sim.stream("test"), np.full(1920, CHUNK))
     shared = np.unique(np.sort(rows), axis=0, return_counts=True)[1]
     assert np.abs(shared - 80).max() < 27
 
@@ -490,7 +490,7 @@ def test_all_servers_of_a_small_cluster_share_equally_many_chunks(sim):
 def test_the_placement_of_datasets_keeps_the_rule_and_the_balance(sim):
     view = ClusterView([f"s{server}" for server in range(24)], np.arange(24) // 3, np.arange(24) // 6, [10**12] * 24)
     view.alive[:] = True
-    policy = placement_from("pangu")
+    policy = create_placement_policy("pangu")
     rows = policy.place_many(view, 8000, 3, sim.stream("test"), np.full(8000, CHUNK)).astype(np.int64)
     assert obeying(policy, view, rows).all()
     assert np.abs(np.bincount(rows.ravel()) - 1000).max() <= 3
@@ -556,7 +556,7 @@ def test_through_a_storm_pieces_that_share_servers_stay_on_distinct_disks_and_ar
         ordered = np.sort(disks, axis=1)
         assert not ((ordered[:, 1:] == ordered[:, :-1]) & (ordered[:, 1:] < len(cell.disks))).any()
         gone, away = (((states[disks] >= state) << bits).sum(axis=1) for state in (GONE, SILENT))
-        assert table.counts.unavailable_groups == (table.scheme.fatal(away) & ~table.scheme.fatal(gone)).sum()
+        assert table.counts.unavailable_groups == (table.scheme.mask_fatal(away) & ~table.scheme.mask_fatal(gone)).sum()
 
     platform.sim.probes.append(count)
     metrics = platform.run().metrics

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 
 def test_open_repairs_are_weighted_rather_than_expanded():
     result = build(load_text(OPEN_REPAIRS)).run()
-    repairs = result.tables.durations(None, "pangu.repair")
+    repairs = result.tables.collect_durations(None, "pangu.repair")
     assert repairs is not None
     assert len(repairs.open) < 10
     assert result.metrics["pangu.chunk_repair_after_detection_s.open"] == len(repairs) > 500_000

@@ -70,7 +70,7 @@ def test_reads_of_missing_pieces_decode_from_k_others():
     ran = run([reads(60)], {**pangu, "dataset": {"bytes": "600GiB"}}, faults=[LOSS])
     degraded = count(ran, degraded=True)
     assert degraded == pytest.approx(60 * 200 / 12, rel=0.15)
-    read_bytes = ran.tables.settled("hardware.traffic", link_class="disk-read")["bytes"][-1]
+    read_bytes = ran.tables.select_after_warmup("hardware.traffic", link_class="disk-read")["bytes"][-1]
     # A read that spans two chunks decodes only one part.
     assert read_bytes / 2**20 == pytest.approx(count(ran) + 5 * degraded, rel=0.01)
 
@@ -157,7 +157,7 @@ def test_start_stop_and_limit_bound_a_load_and_unread_keys_are_named_as_left_out
 )
 def test_a_read_of_20_ms_fails_at_its_deadline_or_after_its_attempts(client, expected_s):
     ran = run([reads(1, arrival="constant")], {"client": client}, duration="30s")
-    bins = ran.tables.settled("pangu.operation_bin", error="timed out")
+    bins = ran.tables.select_after_warmup("pangu.operation_bin", error="timed out")
     assert bins["count"].sum() == count(ran) > 25
     assert np.average(bins["latency_s"], weights=bins["count"]) == pytest.approx(expected_s, rel=0.1)
     assert not [text for text in ran.warnings if "pangu.client" in text]

@@ -14,7 +14,7 @@ from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.pangu.batched.loads import request_arrays
 from feitian_sim.pangu.batched.requests import loop, state
 from feitian_sim.runtime.segment_stats import measure
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from tests.support.pangu.batched_runs import reads, run
 
 pytestmark = pytest.mark.slow
@@ -130,7 +130,7 @@ def test_segments_have_the_counts_and_latencies_of_the_single_requests(singles, 
     assert len(timeline.segments) >= 4
     for number, load in enumerate(["open", "closed", "writers"]):
         answers, failures, latencies_s = count_by_hand([each for each in singles if each.load == number], timeline)
-        requests = requests_of(tables, load, ["pangu.operation"], ())
+        requests = collect_load_requests(tables, load, ["pangu.operation"], ())
         measured = measure(requests, timeline.segments, [[index] for index in range(len(timeline.segments))])
         first_s = np.min(requests.start_s - requests.spread_s)
         for index, (segment, stats) in enumerate(zip(timeline.segments, measured, strict=True)):
@@ -163,7 +163,7 @@ def test_reads_that_waited_for_a_silent_server_do_not_belong_to_the_repair(durat
         sample_every=sample_every,
     ).tables
     segments = build_timeline(tables).segments
-    silent, repair = measure(requests_of(tables, "readers", ["pangu.operation"], ()), segments, [[1], [2]])
+    silent, repair = measure(collect_load_requests(tables, "readers", ["pangu.operation"], ()), segments, [[1], [2]])
     assert [period.state for period in segments[2].periods] == ["repair"]
     assert silent.p99_s > 1
     # The explicit model has 48 ms.

@@ -11,9 +11,9 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.answer.text import format_measured_value
-from feitian_sim.experiments.compare.comparison import comparison_of
+from feitian_sim.experiments.compare.comparison import build_comparison
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import estimates, evaluate_expectations
+from feitian_sim.experiments.results.summary import estimate_metrics, evaluate_expectations
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EventRecorder, ScenarioError
@@ -23,7 +23,7 @@ from feitian_sim.pangu.batched.loads.request_hardware import RequestHardware
 from feitian_sim.pangu.batched.loads.sample_size import measure_sample_size
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REPAIR_METRICS, REQUEST_BUDGET
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.figures.drawing.gallery import gallery
+from feitian_sim.report.figures.drawing.gallery import draw_gallery
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform import refinement
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -98,7 +98,7 @@ def test_observers_and_stored_facts_have_only_the_second_attempt(monkeypatch, tm
         subscribe=lambda facts: facts.subscribe("pangu.weighted", lambda _, weighted: weights.append(weighted.groups)),
         staged=tmp_path,
     )
-    assert weights == done.tables.column("pangu.weighted", "groups").tolist() == [4]
+    assert weights == done.tables.read_column("pangu.weighted", "groups").tolist() == [4]
     assert len(recorder.facts) == done.record.facts
     assert done.record.digest == build(load_text(REPAIR)).run().digest
 
@@ -117,8 +117,8 @@ def test_a_metric_that_one_run_withholds_has_no_mean_and_meets_no_expectation():
     shortfall = Shortfall(key=MAX_PIECES, reason="too few rows", metrics=REPAIR_METRICS)
     reported = RunRecord(0, "", 0, 0, 0.0, 0.0, {AT_RISK: 5.0, "pangu.chunks_lost": 0.0})
     records = [reported, replace(reported, run=1, metrics={"pangu.chunks_lost": 0.0}, shortfalls=(shortfall,))]
-    assert [estimate.name for estimate in estimates(records, {})] == ["pangu.chunks_lost"]
-    comparison = comparison_of([("a", reported), *(("b", record) for record in records)], ["a", "b"], "a", {})
+    assert [estimate.name for estimate in estimate_metrics(records, {})] == ["pangu.chunks_lost"]
+    comparison = build_comparison([("a", reported), *(("b", record) for record in records)], ["a", "b"], "a", {})
     assert comparison.cell(AT_RISK, "a") is not None
     assert comparison.cell(AT_RISK, "b") is None
     (verdict,) = evaluate_expectations(load_text(REPAIR).expectations, records)
@@ -144,7 +144,7 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     assert {period["effect"] for period in summary["answer"]["timeline"]["periods"]} <= {"detection"}
     data = RunData(path.parent)
     assert "raise pangu.max_pieces" in format_measured_value(data.expectations[0])
-    figures = gallery(data)
+    figures = draw_gallery(data)
     assert "withheld" in figures.omitted["redundancy"]
     assert "recovery" in figures.omitted
     shown = {name for drawing in figures.drawings for row in drawing.rows for name in row[:2]}

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.losses.estimator import LossEstimator, run_figures
-from feitian_sim.experiments.losses.figures import loss_figures
+from feitian_sim.experiments.losses.figures import compute_loss_figures
 from feitian_sim.pangu.batched.facts import Unavailable
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
@@ -79,7 +79,7 @@ def test_a_lost_host_misses_two_pieces_of_each_stripe_until_they_are_back_on_it(
 def test_a_drain_moves_both_pieces_of_a_stripe_from_its_host():
     leave = {"kind": "machine-decommission", "at": "1m", "target": {"machine": "r3/m0"}}
     runs = BatchedRuns(loaded({**HOSTS, "racks": 4}, "rs-4-2", pangu={"spread": {"machine": 2}}, operations=[leave]))
-    assert (runs.layout.servers() == 3).sum(axis=1).max() == 2
+    assert (runs.layout.build_server_table() == 3).sum(axis=1).max() == 2
     disks = runs.simulate(0, keep_table=True).disks
     assert max_in(disks) == 1
     assert (np.sort(runs.layout.server_of[disks]) == [0, 0, 1, 1, 2, 2]).all()
@@ -132,8 +132,8 @@ def test_six_and_three_over_three_sites_has_six_nines(site):
     disks = {"kind": "disk-fail", "rate": "2%/year", "target": ALL}
     durability = {"precision": 0.04, "cycles": 20_000, "repair": {"time": "1d"}}
     study = LossEstimator(loaded(ZONES, "rs-6-3", disks, site, pangu=pangu, durability=durability))
-    answer = study.verdict().answer
-    figures = loss_figures(answer.losses, study.horizon_s, study.runs.layout.data_bytes)
+    answer = study.reach_verdict().answer
+    figures = compute_loss_figures(answer.losses, study.horizon_s, study.runs.layout.data_bytes)
     assert not answer.left_out
     assert figures["durability.nines"].value == pytest.approx(6.05, abs=0.1)
     assert answer.losses.hazard.value == pytest.approx(3.2e-5, rel=0.15)
@@ -151,8 +151,8 @@ def test_a_host_with_more_pieces_than_a_code_tolerates_loses_what_the_table_says
     hosts = {"kind": "machine-loss", "rate": "1%/year", "target": ALL}
     stated = {**STATED, "repair": {"time": "1m", "assume_spares": True}}
     study = LossEstimator(loaded(HOSTS, "rs-3-1", hosts, pangu={"spread": {"machine": 2}}, durability=stated))
-    doubled = sum(int(((study.runs.layout.servers() == host).sum(axis=1) == 2).sum()) for host in range(3))
-    findings = study.verdict(("counting", "biasing")).findings
+    doubled = sum(int(((study.runs.layout.build_server_table() == host).sum(axis=1) == 2).sum()) for host in range(3))
+    findings = study.reach_verdict(("counting", "biasing")).findings
     assert doubled >= 192
     for finding in findings.values():
         assert finding.losses.groups.value == pytest.approx(0.01 * doubled, rel=0.05)
@@ -162,7 +162,9 @@ def test_a_host_with_more_pieces_than_a_code_tolerates_loses_what_the_table_says
 def test_three_hosts_lose_data_when_a_second_fails_before_the_first_is_replaced():
     """3 * p * 2 * 0.1 a year with p = 0.1 * 30 / 365; the year starts with no host out, which takes 4 % off."""
     hosts = {"kind": "machine-loss", "rate": "10%/year", "replace_after": "30d", "target": ALL}
-    findings = LossEstimator(loaded(HOSTS, "rs-4-2", hosts, durability=STATED)).verdict(("counting", "biasing")).findings
+    findings = (
+        LossEstimator(loaded(HOSTS, "rs-4-2", hosts, durability=STATED)).reach_verdict(("counting", "biasing")).findings
+    )
     for finding in findings.values():
         assert finding.losses.incidents.value == pytest.approx(0.96 * 0.6 * 0.1 * 30 / 365, rel=0.1)
 
@@ -177,7 +179,7 @@ def test_biasing_matches_plain_simulation_where_zones_are_lost_often(scheme, dis
     study = LossEstimator(
         loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=60, durability=durability)
     )
-    plain, biased = (finding.losses for finding in study.verdict(("plain", "biasing")).findings.values())
+    plain, biased = (finding.losses for finding in study.reach_verdict(("plain", "biasing")).findings.values())
     assert 0 < plain.hazard.low < biased.hazard.value < plain.hazard.high
 
 

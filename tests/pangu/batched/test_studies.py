@@ -15,10 +15,10 @@ import pytest
 
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.document import build_document
-from feitian_sim.experiments.runs.executors import InProcessEngine, next_task
-from feitian_sim.experiments.studies.study import study_of
+from feitian_sim.experiments.runs.executors import InProcessEngine, choose_next_task
+from feitian_sim.experiments.studies.study import build_study
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
-from feitian_sim.pangu.survey.domain_losses import domain_losses
+from feitian_sim.pangu.survey.domain_losses import assess_domain_losses
 from feitian_sim.report.commands.compare import describe_comparison
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
@@ -44,7 +44,7 @@ def loaded(pangu: dict[str, Any], **more: Any) -> Loaded:
 def surveyed(scenario: Loaded, run: int = 0) -> list[dict[str, list[Any]]]:
     facts = build(scenario, run).facts
     assert facts is not None
-    return [{name: column.tolist() for name, column in facts.columns(kind).items()} for kind in SURVEYS]
+    return [{name: column.tolist() for name, column in facts.view_columns(kind).items()} for kind in SURVEYS]
 
 
 @pytest.fixture
@@ -84,7 +84,7 @@ def test_merging_equal_rows_of_domains_keeps_the_counts_of_losses():
     rows, domain = np.random.default_rng(1).integers(0, 12, (40_000, 3)), np.arange(12) // 2
     held = Counter(frozenset(row) for row in domain[rows].tolist())
     lost = [sum(count for some, count in held.items() if some <= set(pair)) for pair in combinations(range(6), 2)]
-    tolerated, one, two = domain_losses(rows, Punctured(3, 2), domain, 6)
+    tolerated, one, two = assess_domain_losses(rows, Punctured(3, 2), domain, 6)
     assert (tolerated, two.expected_chunks) == (0, sum(lost) / 15)
     assert one.expected_chunks == sum(count for some, count in held.items() if len(some) == 1) / 6
 
@@ -130,10 +130,10 @@ def test_the_difference_between_two_single_surveys_is_marked_as_untested():
 def test_a_process_keeps_to_the_variant_whose_layout_it_has(tmp_path, shares, expected):
     path = tmp_path / "t.yaml"
     path.write_text(text({"share_layout": shares}, runs=2, sweep={"pangu.placement": ["hdfs", "copyset", "random"]}))
-    tasks = dict(enumerate(study_of("compare", path, (), {}, None, None, ()).tasks(tmp_path)))
+    tasks = dict(enumerate(build_study("compare", path, (), {}, None, None, ()).create_tasks(tmp_path)))
     waiting, last, order = list(tasks), ["", ""], []
     for slot in (0, 1) * 3:
-        order.append(next_task(tasks, waiting, last, slot))
+        order.append(choose_next_task(tasks, waiting, last, slot))
         waiting.remove(order[-1])
         last[slot] = tasks[order[-1]].layout_key
     assert order == expected
@@ -144,10 +144,10 @@ def test_the_incidents_of_a_policy_share_its_layout_and_have_the_digests_of_sing
     path = tmp_path / "t.yaml"
     sweep = {"faults": [[LOSS], [{**LOSS, "kind": "disk-fail"}]], "pangu.placement": ["hdfs", "copyset"]}
     path.write_text(text({"max_pieces": 1400, "survey": {"bursts": [3]}}, runs=2, sweep=sweep))
-    study = study_of("sweep", path, (), {}, None, None, ())
-    tasks = dict(enumerate(replace(task, may_refine=False) for task in study.tasks(tmp_path)))
+    study = build_study("sweep", path, (), {}, None, None, ())
+    tasks = dict(enumerate(replace(task, may_refine=False) for task in study.create_tasks(tmp_path)))
     with closing(InProcessEngine()) as engine:
-        records = dict(engine.outcomes(tasks))
+        records = dict(engine.run_tasks(tasks))
     assert (layouts, placing._kept) == ([0, 1] * 2, {})
     for number in (5, 6):
         alone = replace(tasks[number], layout_key="", folder=tasks[number].folder.with_name("alone")).execute()

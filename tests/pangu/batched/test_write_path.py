@@ -26,7 +26,7 @@ def run_case(name: str, *settings: str) -> RunResult:
 
 
 def carried_bytes(ran: RunResult, link_class: str) -> float:
-    return float(ran.tables.settled("hardware.traffic", link_class=link_class)["bytes"][-1])
+    return float(ran.tables.select_after_warmup("hardware.traffic", link_class=link_class)["bytes"][-1])
 
 
 @pytest.mark.parametrize("stripe_chunks", [1, 4])

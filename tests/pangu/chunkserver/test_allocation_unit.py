@@ -52,4 +52,6 @@ def test_appends_and_deletions_leave_whole_units_in_use():
     platform = build(load_text(TEXT, overrides=[f"load=[{mix}]"]))
     platform.run()
     for replicas in platform.cell(PanguCell).local_replicas.values():
-        assert replicas.used_bytes == sum(-(-length // UNIT) * UNIT for length in replicas.store.holdings()[2].tolist())
+        assert replicas.used_bytes == sum(
+            -(-length // UNIT) * UNIT for length in replicas.store.list_holdings()[2].tolist()
+        )

@@ -79,6 +79,6 @@ def test_a_corrupt_replica_whose_master_died_before_the_repair_is_repaired_all_t
     harness.settle(minutes)
     assert not harness.table("pangu.corruption_repaired")
     harness.cell.open_work.publish()
-    found = measure(METRICS, Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND))
+    found = measure(METRICS, Tables(harness.tables.view_columns, duration_s=harness.sim.now / SECOND))
     counts = [found[f"pangu.corruptions_{what}_count"] for what in ("found", "repaired", "unrepaired")]
     assert counts == [1, repaired, 1 - repaired]

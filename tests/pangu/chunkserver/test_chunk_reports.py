@@ -33,7 +33,9 @@ def test_what_has_changed_leads_from_one_full_report_to_the_next():
     draws = np.random.default_rng(5)
 
     def full() -> dict[int, tuple[int, int]]:
-        return {chunk: rest for chunk, *rest in zip(*(column.tolist() for column in replicas.holdings()), strict=True)}
+        return {
+            chunk: rest for chunk, *rest in zip(*(column.tolist() for column in replicas.list_holdings()), strict=True)
+        }
 
     def step() -> None:
         chunk = int(draws.integers(harness.core.context.state.chunks.count))
@@ -120,7 +122,7 @@ def test_a_report_from_before_the_last_change_of_a_chunk_costs_no_replica(first)
     harness.do(harness.client().write_file("/f", 64 * MIB))
     (chunk,) = harness.chunks("/f")
     locations, server = harness.core.context.locations, harness.holders(chunk)[0]
-    chunks, versions, lengths = harness.cell.local_replicas[server].holdings()
+    chunks, versions, lengths = harness.cell.local_replicas[server].list_holdings()
     nothing = np.zeros(0, dtype=np.int64)
     report = Holdings(server, first, 1 << 40, 0, chunks, versions, lengths // 2, nothing, 7)
 
@@ -130,11 +132,11 @@ def test_a_report_from_before_the_last_change_of_a_chunk_costs_no_replica(first)
 
     late = answer()
     assert (late.drop.tolist(), late.changes) == ([], 0)
-    assert server in locations.servers(chunk)
+    assert server in locations.list_servers(chunk)
     harness.run(harness.sim.now / SECOND + 60)
     # Now it is no old report: the replica has lost its end.
     assert answer().drop.tolist() == [chunk]
-    assert server not in locations.servers(chunk)
+    assert server not in locations.list_servers(chunk)
 
 
 def test_a_server_that_registers_before_it_has_made_a_new_replica_keeps_its_place():
@@ -151,11 +153,11 @@ def test_a_server_that_registers_before_it_has_made_a_new_replica_keeps_its_plac
         assert not [effect for effect in reported if isinstance(effect, Emit) and isinstance(effect.fact, ChunkLost)]
     for order in orders:
         core.on_reply(order.server, order.message, VersionTaken(order.message.chunk, 1, 0), 2)
-    servers = core.context.locations.servers(orders[0].message.chunk)
+    servers = core.context.locations.list_servers(orders[0].message.chunk)
     assert sorted(servers) == sorted(order.server for order in orders)
     # From then on a server that does not report its replica has lost it.
     core.handle(4, hello, 3)
-    assert len(core.context.locations.servers(orders[0].message.chunk)) == 2
+    assert len(core.context.locations.list_servers(orders[0].message.chunk)) == 2
 
 
 def test_a_new_replica_of_a_random_access_file_is_not_stale_while_the_others_are_made():
@@ -183,7 +185,7 @@ def test_a_late_registration_does_not_cost_a_replica_that_has_taken_the_new_vers
     harness.do(harness.client().create_blocks("/volume", MIB))
     (chunk,) = harness.chunks("/volume")
     server = harness.holders(chunk)[0]
-    chunks, versions, lengths = harness.cell.local_replicas[server].holdings()
+    chunks, versions, lengths = harness.cell.local_replicas[server].list_holdings()
     harness.core._replicas.on_server_dead(server, harness.sim.now)
     report = Holdings(server, True, 1 << 40, 0, chunks, versions - 1, lengths, np.zeros(0, dtype=np.int64), 7)
     effects = harness.core.handle(0, report, harness.sim.now)
@@ -204,7 +206,7 @@ def _start_log() -> tuple[CellHarness, int, int, Callable[[], object]]:
 
 def test_a_late_registration_does_not_cost_an_ordinary_replica_either():
     harness, _, server, raise_version = _start_log()
-    early = harness.cell.local_replicas[server].holdings()
+    early = harness.cell.local_replicas[server].list_holdings()
     raise_version()
     harness.core._replicas.on_server_dead(server, harness.sim.now)
     report = Holdings(server, True, 1 << 40, 0, *early, np.zeros(0, dtype=np.int64), 7)
@@ -223,7 +225,7 @@ def test_a_late_order_to_drop_spares_only_a_sound_newer_replica(monkeypatch, sta
     replicas = harness.cell.local_replicas[holder]
     server = next(server for server in servers if server.replicas is replicas)
     command = harness.core.context.drop(holder, (chunk,)).message
-    report = Holdings(holder, True, 1 << 40, 0, *replicas.holdings(), np.zeros(0, dtype=np.int64), 7)
+    report = Holdings(holder, True, 1 << 40, 0, *replicas.list_holdings(), np.zeros(0, dtype=np.int64), 7)
     if state != "unchanged":
         raise_version()
     if state == "newer and damaged":
@@ -245,7 +247,7 @@ def test_a_damaged_replica_has_one_retry_loop_while_no_master_answers(monkeypatc
     start = ChunkServer._start
     monkeypatch.setattr(ChunkServer, "_start", lambda server: (servers.append(server), start(server)))
     harness = CellHarness(dataset={"bytes": "1GB"}, report_every="10s", heartbeat={"every": "1s", "timeout": "30s"})
-    server = next(server for server in servers if len(server.replicas.holdings()[0]))
+    server = next(server for server in servers if len(server.replicas.list_holdings()[0]))
     attempts: list[object] = []
 
     def reject(message, deadline_ns, on_reply, on_error):
@@ -253,7 +255,7 @@ def test_a_damaged_replica_has_one_retry_loop_while_no_master_answers(monkeypatc
         on_error(CallError("refused", ""))
 
     monkeypatch.setattr(server._registration.finder, "call", reject)
-    server._on_damage_found(int(server.replicas.holdings()[0][0]))
+    server._on_damage_found(int(server.replicas.list_holdings()[0][0]))
     harness.run(59.5)
     # One attempt a second, from time 0.
     assert sum(isinstance(message, BadReplica) for message in attempts) == 60

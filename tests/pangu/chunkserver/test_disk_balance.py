@@ -59,7 +59,7 @@ def test_p6_an_empty_disk_is_filled_from_its_neighbours():
     # No replica is anywhere else than before, none is lost, and the space is that of the replicas.
     assert set(np.unique(after.core.context.locations.count_live(after.core.context.state.chunks.count))) == {3}
     for index, replicas in after.cell.local_replicas.items():
-        chunks, _, lengths = replicas.holdings()
+        chunks, _, lengths = replicas.list_holdings()
         assert replicas.used_bytes == lengths.sum()
         assert chunks.tolist() == after.core.context.locations.list_chunks_on(index).tolist()
         for disk in replicas.machine.disks:
@@ -79,7 +79,7 @@ def test_a_move_between_disks_that_has_not_ended_is_unfinished():
     open_at_s = []
     for time_s in range(300):
         harness.run(time_s)
-        if any(reported.ends_as == "pangu.disk_move" for reported in harness.sim.unfinished.facts()):
+        if any(reported.ends_as == "pangu.disk_move" for reported in harness.sim.unfinished.list_facts()):
             open_at_s.append(time_s)
     moves = harness.table("pangu.disk_move")
     assert len(moves) > 2
@@ -117,4 +117,4 @@ def test_p6_disks_are_balanced_under_writes_and_failures():
     assert not harness.table("pangu.chunk_lost")
     assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
     for replicas in harness.cell.local_replicas.values():
-        assert replicas.used_bytes == replicas.holdings()[2].sum()
+        assert replicas.used_bytes == replicas.list_holdings()[2].sum()

@@ -12,11 +12,11 @@ from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites
 
 def test_space_is_given_back_when_the_replica_has_changed_since_it_was_reserved():
     replicas, done = Mock(), Mock()
-    replicas.length_for_write.return_value = 0
+    replicas.find_write_offset.return_value = 0
     writes = ReplicaWrites(Mock(), replicas, session_ns=1)
     disk = replicas.choose_disk_in_turn.return_value
     writes.reserve(chunk=7, version=1, offset_bytes=0, length_bytes=100)
-    replicas.length_for_write.return_value = None
+    replicas.find_write_offset.return_value = None
     writes.apply(Mock(chunk=7, version=1, offset_bytes=0), done)
     done.assert_called_once_with(None)
     disk.release.assert_called_once_with(100)

@@ -19,7 +19,7 @@ class _Story:
 
     def __init__(self) -> None:
         self.evaluator = ScrubFindsDamage()
-        self._receives = self.evaluator.subscriptions()
+        self._receives = self.evaluator.build_subscriptions()
         self.notify(0, ScrubStarted("r0/m0", 2 * _S))
 
     def notify(self, time_s: float, fact: Any) -> None:

@@ -25,7 +25,7 @@ def test_a_file_of_n_chunks_takes_n_plus_1_requests_and_entries_of_the_log():
     log = harness.cell.masters.active._log
     before = log.applied
     harness.do(harness.client().write_file("/f", 200 * MIB))
-    requests = [harness.kuafu.method_of(kind).calls for kind in (CreateFile, CreateFileWithChunk, AddChunk, SealChunk)]
+    requests = [harness.kuafu.get_method(kind).calls for kind in (CreateFile, CreateFileWithChunk, AddChunk, SealChunk)]
     assert requests == [0, 1, 3, 1]
     assert log.applied - before == 5
 

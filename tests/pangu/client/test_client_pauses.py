@@ -52,7 +52,7 @@ def outage(start: StartRequest, *, master_s: float = 0, servers_s: float = 0) ->
 
 def pauses(harness: CellHarness) -> list[float]:
     """Seconds of each interruption; none is open any more."""
-    assert not list(harness.sim.unfinished.facts())
+    assert not list(harness.sim.unfinished.list_facts())
     return [row["pause_s"] for row in harness.table("pangu.client_paused")]
 
 
@@ -111,7 +111,7 @@ def test_blocks_that_a_silent_server_does_not_take_interrupt_a_write_from_the_st
     harness = CellHarness(masters=1)
     (file,) = harness.do(harness.client().create_blocks("/blocks", MIB))
     (chunk,) = harness.chunks("/blocks")
-    victim = max(harness.core.context.locations.servers(chunk))
+    victim = max(harness.core.context.locations.list_servers(chunk))
     harness.machine(victim).crash("a test")
     harness.do(file.write(0, BLOCK))
     (write,) = [row for row in harness.table("pangu.operation") if row["op"] == "block-write"]
@@ -129,7 +129,7 @@ def test_the_backoff_starts_over_when_a_new_master_is_reported(sim: Simulation):
         else:
             on_reply(replies.pop(0))
 
-    calls = MasterCalls(sim, SimpleNamespace(call=call, at_next_move=moves.append, is_resolved=True), SECOND)
+    calls = MasterCalls(sim, SimpleNamespace(call=call, notify_on_leader_change=moves.append, is_resolved=True), SECOND)
     retry = RetryState(sim, ClientConfig().build(sim.stream("retry")), ServiceCounters(), lambda _: None)
     sim.call_at(30 * SECOND, lambda: [report() for report in moves])
     assert sim.run(until=sim.process(calls.query("request", retry))) == "done"

@@ -252,7 +252,7 @@ def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
     harness = CellHarness(racks=8, redundancy="rs-4-2", dataset={"bytes": "4MiB", "file_size": "1MiB"}, client=option)
     client, path = harness.client("r7/m1"), harness.cell.dataset_path(0)
     client._reading._path.rank = sorted
-    lost, *others = (harness.holders(chunk)[0] for chunk in harness.core.context.stripes.table.members(0))
+    lost, *others = (harness.holders(chunk)[0] for chunk in harness.core.context.stripes.table.list_members(0))
     path = next(
         name for name in map(harness.cell.dataset_path, range(4)) if harness.holders(harness.chunks(name)[0]) == [lost]
     )

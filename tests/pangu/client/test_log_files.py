@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.messages.chunks import AppendLog, OpenWrite
 from feitian_sim.pangu.messages.master import ExtendLog, LeaseLast
 from tests.support.pangu.cell_harness import MIB, CellHarness
@@ -34,11 +34,11 @@ def values(harness, path, client=None, **part):
 
 def replicas(harness, path):
     """The servers that have the open chunk of a log."""
-    return harness.core.context.locations.servers(harness.chunks(path)[-1])
+    return harness.core.context.locations.list_servers(harness.chunks(path)[-1])
 
 
 def calls(harness, *kinds):
-    return [harness.kuafu.method_of(kind).calls for kind in kinds]
+    return [harness.kuafu.get_method(kind).calls for kind in kinds]
 
 
 def test_p12_the_client_writes_all_copies_and_asks_no_master_and_no_primary():
@@ -267,7 +267,7 @@ def test_p12_a_replica_whose_disk_has_failed_is_left_at_once():
 def test_p12_an_append_does_not_copy_what_the_replica_has():
     """A replica of any length shares its extents with the one before it, which still reads as it did."""
     store, extent = ReplicaStore(), Extent("w", 1, 0, 100)
-    crc = (checksum((extent,)),)
+    crc = (compute_checksum((extent,)),)
     for _ in range(2):
         store.extend(1, 1, 0, (extent,), crc)
     before = store.get(1).extents
@@ -359,7 +359,7 @@ def test_p12_what_one_replica_alone_has_is_copied_before_the_log_continues():
     for server in others:
         harness.machine(server).restart()
     harness.settle()
-    assert len(harness.core.context.locations.servers(chunk)) == 3
+    assert len(harness.core.context.locations.list_servers(chunk)) == 3
     assert values(harness, path, new) == list(range(11))
 
 
@@ -423,7 +423,7 @@ def test_a_reader_with_old_locations_gets_no_record_that_a_takeover_has_discarde
         harness.chunks("/log")[0],
         Extent(old.name, 2, 0, 100, b"1"),
     )
-    local.extend(chunk, 1, local.disk_for_write(chunk, 100), (extent,), (checksum((extent,)),))
+    local.extend(chunk, 1, local.choose_write_disk(chunk, 100), (extent,), (compute_checksum((extent,)),))
     (new,) = harness.do(harness.client(name="new").recover_log("/log"))
     assert harness.do(new.append(100, b"2")) == [100]
     assert values(harness, "/log", reader, offset=100, length=100) == [2]

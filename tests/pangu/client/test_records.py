@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.content.extents import Extent, checksum, flip_bits, lose_write
+from feitian_sim.pangu.content.extents import Extent, compute_checksum, flip_bits, lose_write
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.messages.master import Locate
 from tests.support.pangu.cell_harness import CellHarness
@@ -37,7 +37,7 @@ def damage(harness, server, position):
 
 def test_p11_damage_elsewhere_in_the_replica_does_not_disturb_a_read(harness):
     (chunk,) = harness.chunks("/log")
-    for server in harness.core.context.locations.servers(chunk):
+    for server in harness.core.context.locations.list_servers(chunk):
         damage(harness, server, 70)
     assert read(harness, offset=10 * SIZE, length=5 * SIZE) == [10, 11, 12, 13, 14]
     assert harness.table("pangu.corruption_found") == []
@@ -45,7 +45,7 @@ def test_p11_damage_elsewhere_in_the_replica_does_not_disturb_a_read(harness):
 
 def test_p11_a_damaged_record_comes_from_another_replica(harness):
     (chunk,) = harness.chunks("/log")
-    good, *bad = harness.core.context.locations.servers(chunk)
+    good, *bad = harness.core.context.locations.list_servers(chunk)
     for server in bad:
         damage(harness, server, 12)
     assert read(harness, offset=10 * SIZE, length=5 * SIZE) == [10, 11, 12, 13, 14]
@@ -80,7 +80,7 @@ def test_a_small_read_of_a_disk_that_fails_goes_elsewhere_at_once():
     (chunk,) = harness.chunks("/log")
 
     def fail_the_busy_disk():
-        disks = [harness.machine(server).disks for server in harness.core.context.locations.servers(chunk)]
+        disks = [harness.machine(server).disks for server in harness.core.context.locations.list_servers(chunk)]
         (busy,) = [disk for group in disks for disk in group if disk._queue.busy]
         busy.fail("a test")
 
@@ -100,7 +100,7 @@ def extents(count):
 def test_adding_leaves_shorter_sequences_as_they_are():
     """Against lists that are copied: two grow from one, and none sees what was added to the other."""
     one, more = StoredExtents(extents(3)), extents(9)
-    checksums = [checksum((extent,)) for extent in more]
+    checksums = [compute_checksum((extent,)) for extent in more]
     longer = one.copy_with_appended(more[3:5], checksums[3:5])
     other = one.copy_with_appended(more[5:6], checksums[5:6])
     longest = longer.copy_with_appended(more[6:], checksums[6:])
@@ -110,7 +110,7 @@ def test_adding_leaves_shorter_sequences_as_they_are():
         assert found == tuple(wanted)
         assert found[1:-1] == tuple(wanted[1:-1])
         assert found.length_bytes == sum(extent.length_bytes for extent in wanted)
-        assert found.part(0, found.length_bytes) == (0, tuple(wanted), True)
+        assert found.select_range(0, found.length_bytes) == (0, tuple(wanted), True)
 
 
 def test_a_part_has_the_extents_that_start_in_it():
@@ -122,19 +122,19 @@ def test_a_part_has_the_extents_that_start_in_it():
         for until in range(start, end + 5, 4):
             wanted = [number for number, at in enumerate(starts) if start <= at < until]
             first = starts[wanted[0]] if wanted else start
-            assert stored.part(start, until) == (first, tuple(whole[number] for number in wanted), True)
+            assert stored.select_range(start, until) == (first, tuple(whole[number] for number in wanted), True)
 
 
 @pytest.mark.parametrize("damaged", [flip_bits(extents(6), 0.5), lose_write(extents(6), 3, 4)])
 def test_damage_is_seen_in_its_part_alone(damaged):
     whole = tuple(extents(3))
-    replica = Replica(1, 0, whole, checksum(whole))
+    replica = Replica(1, 0, whole, compute_checksum(whole))
     more = extents(6)[3:]
-    grown = replica.copy_with_appended(1, 0, more, [checksum((extent,)) for extent in more])
+    grown = replica.copy_with_appended(1, 0, more, [compute_checksum((extent,)) for extent in more])
     assert grown.sound
     hurt = grown.copy_with_damage(damaged)
     assert not hurt.sound
-    sound = [hurt.extents.part(start, start + 1)[2] for start in (0, 10, 21, 33, 46, 60)]
+    sound = [hurt.extents.select_range(start, start + 1)[2] for start in (0, 10, 21, 33, 46, 60)]
     assert sound == [True, True, True, False, True, True]
 
 
@@ -158,7 +158,7 @@ def test_a_file_of_records_survives_a_server_that_dies_while_it_is_written():
 
     def crash():
         (*_, chunk) = harness.chunks("/log")
-        harness.machine(harness.core.context.locations.servers(chunk)[-1]).crash("a test")
+        harness.machine(harness.core.context.locations.list_servers(chunk)[-1]).crash("a test")
 
     harness.at(harness.sim.now / SECOND + 0.2, crash)
     harness.do(harness.client().write_records("/log", records))
@@ -179,6 +179,6 @@ def test_records_of_a_log_that_grows_are_read_without_the_master(harness):
             (record,) = yield from reader.read_records("/growing", offset, 1 << 20, cached=True)
             assert int(record.value) == number
 
-    before = harness.kuafu.method_of(Locate).calls
+    before = harness.kuafu.get_method(Locate).calls
     harness.do(story())
-    assert harness.kuafu.method_of(Locate).calls - before <= 2 * len(harness.chunks("/growing"))
+    assert harness.kuafu.get_method(Locate).calls - before <= 2 * len(harness.chunks("/growing"))

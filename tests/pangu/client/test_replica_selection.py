@@ -73,7 +73,7 @@ def test_a_selector_sees_every_read_and_changes_nothing_by_that(settings: list[s
     loaded = load(EXAMPLE, [*base, f"{KEY}={tmp_path}/recorder.py:Recorder"])
     platform = build(loaded)
     digest, seen = platform.run().digest, Counter(platform._loaded.policies[0].own.module.SEEN)
-    calls = sum(platform.kuafu.method_of(kind).calls for kind in (PullChunk, ReadBlocks))
+    calls = sum(platform.kuafu.get_method(kind).calls for kind in (PullChunk, ReadBlocks))
     assert seen.pop("sent") == seen.total() == calls
     assert seen[outcome] > 0
     assert digest == build(load(EXAMPLE, [*base, f"{KEY}=nearest"])).run().digest

@@ -19,7 +19,7 @@ def striped(racks: int = 8, per_rack: int = 1, **pangu: Any) -> CellHarness:
 
 def stored_bytes(harness: CellHarness) -> int:
     held = harness.cell.local_replicas.values()
-    return sum(int(replicas.store.holdings()[2].sum()) for replicas in held if replicas.machine.up)
+    return sum(int(replicas.store.list_holdings()[2].sum()) for replicas in held if replicas.machine.up)
 
 
 def crash_holders(harness: CellHarness, chunks: list[int]) -> None:

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.placement.spread import under_rule
+from feitian_sim.pangu.placement.spread import constrain_policy
 from feitian_sim.pangu.survey.measures import compute_moved_ratio
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -48,8 +48,8 @@ pangu: {model: batched, dataset: {fill: 5%}}
 
 
 def prepare(view, width, rule, **options):
-    policy = placement_from({"kind": "crush", "balancer": False, **options})
-    policy = under_rule(policy.for_stripes() if width > 3 else policy, rule)
+    policy = create_placement_policy({"kind": "crush", "balancer": False, **options})
+    policy = constrain_policy(policy.for_stripes() if width > 3 else policy, rule)
     policy.prepare(view, width, Simulation(1).stream("prepare"))
     return policy
 

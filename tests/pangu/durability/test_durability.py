@@ -40,7 +40,7 @@ def faults(*keys: str) -> str:
 
 def losses(path: Path, *settings: str) -> Losses:
     """The answer, on which both methods for rare losses must agree."""
-    verdict = LossEstimator(load(path, settings, runs=3)).verdict()
+    verdict = LossEstimator(load(path, settings, runs=3)).reach_verdict()
     assert [verdict.findings[method].refused for method in ("counting", "biasing")] == ["", ""]
     return verdict.answer.losses
 
@@ -99,7 +99,7 @@ def test_blocked_repair_matches_plain_simulation_where_incidents_come_in_cluster
         "kind: disk-fail, rate: 2/year, replace_after: 1h",
     )
     settings = (cluster(2, disks=4), SMALL, "pangu.redundancy=replicas-2", faults(hosts, disks))
-    findings = LossEstimator(load(SEVEN_HOSTS, settings, runs=150)).verdict(("plain", "biasing")).findings
+    findings = LossEstimator(load(SEVEN_HOSTS, settings, runs=150)).reach_verdict(("plain", "biasing")).findings
     plain, biased = (findings[method].losses for method in ("plain", "biasing"))
     assert plain.hazard.low < biased.hazard.value < plain.hazard.high < biased.incidents.value
 
@@ -130,12 +130,12 @@ def test_four_losses_make_as_many_chunks_unavailable_as_they_destroy():
 def test_an_outage_makes_the_chunks_on_its_hosts_unavailable():
     outage = "faults=[{kind: machine-crash, at: 1h, duration: 5m, target: {machine: 'r[012]/m0', mode: all}}]"
     scenario = load(SEVEN_HOSTS, (cluster(6), SMALL, outage, "duration=2h"))
-    on_them = int((BatchedRuns(scenario).layout.servers()[:, :4] < 3).sum())
+    on_them = int((BatchedRuns(scenario).layout.build_server_table()[:, :4] < 3).sum())
     assert build(scenario).run().metrics["pangu.chunks_unavailable_max_count"] == on_them
 
 
 def test_the_methods_reject_fixed_faults_that_meet_blocked_repairs():
-    verdict = LossEstimator(load(MODELS / "replacement-wait-shown.yaml")).verdict(("counting", "biasing"))
+    verdict = LossEstimator(load(MODELS / "replacement-wait-shown.yaml")).reach_verdict(("counting", "biasing"))
     assert all("wait for a replacement" in finding.refused for finding in verdict.findings.values())
 
 

@@ -13,11 +13,11 @@ from feitian_sim.pangu.durability.config import DurabilityConfig, StatedRepair
 from feitian_sim.pangu.durability.counting import estimate_by_counting
 from feitian_sim.pangu.durability.cycles import estimate_by_biasing
 from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Losses
-from feitian_sim.pangu.durability.sources import BINS, EVEN, QUANTILES, Source, middles
+from feitian_sim.pangu.durability.sources import BINS, EVEN, QUANTILES, Source, compute_midpoints
 from feitian_sim.pangu.durability.table import PieceTable
-from feitian_sim.pangu.durability.verdict import Finding, choose_best, cross_check, markov_mttdl_s
+from feitian_sim.pangu.durability.verdict import Finding, choose_best, compute_markov_mttdl_s, cross_check
 from feitian_sim.pangu.durability.waits import Waits, build_stated_waits
-from feitian_sim.pangu.redundancy import mask_of, redundancy_from
+from feitian_sim.pangu.redundancy import mask_of, parse_redundancy
 
 HOUR, YEAR = 3600.0, 31_557_600.0
 HORIZON_S = 100 * YEAR
@@ -30,7 +30,7 @@ def stream(name: str = ""):
 
 def table_of(scheme: str, disks: int, groups: int, copies: int = 1) -> PieceTable:
     """Groups on random disks; ``copies`` of them on each set of disks."""
-    code = redundancy_from(scheme)
+    code = parse_redundancy(scheme)
     rows = np.argsort(stream("table").uniforms(groups * disks).reshape(groups, disks), axis=1)[:, : code.width]
     return PieceTable(code, np.repeat(rows, copies, axis=0), np.full(groups * copies, 1000), disks)
 
@@ -62,7 +62,7 @@ def both(table, sources, waits) -> list[Losses]:
 def assert_near(found: Estimate, exact: float, error: float = 0.03) -> None:
     """Within three standard errors, which are small."""
     assert found.error_ratio < error
-    assert abs(found.value - exact) <= 3 * found.error_towards(exact) + 1e-9 * exact, (found, exact)
+    assert abs(found.value - exact) <= 3 * found.compute_error_towards(exact) + 1e-9 * exact, (found, exact)
 
 
 def test_the_chain_is_the_textbook_formula():
@@ -70,7 +70,7 @@ def test_the_chain_is_the_textbook_formula():
     parallel = (11 * rate**2 + 7 * rate * repair + 2 * repair**2) / (6 * rate**3)
     serial = (11 * rate**2 + 4 * rate * repair + repair**2) / (6 * rate**3)
     found = [
-        markov_mttdl_s(redundancy_from("replicas-3"), YEAR, 240 * HOUR, is_serial=is_serial)
+        compute_markov_mttdl_s(parse_redundancy("replicas-3"), YEAR, 240 * HOUR, is_serial=is_serial)
         for is_serial in (False, True)
     ]
     assert found == pytest.approx([parallel, serial])
@@ -80,9 +80,9 @@ def test_the_chain_is_the_textbook_formula():
 @pytest.mark.parametrize("order", ["parallel", "serial"])
 @pytest.mark.parametrize("scheme", ["replicas-2", "replicas-3", "rs-8-4"])
 def test_both_methods_give_the_markov_chain(scheme: str, order: str):
-    table = table_of(scheme, redundancy_from(scheme).width, 1)
+    table = table_of(scheme, parse_redundancy(scheme).width, 1)
     sources = [each_disk(table.disk_count, 0.1)]
-    exact = HORIZON_S / markov_mttdl_s(table.scheme, 10 * YEAR, 6 * HOUR, is_serial=order == "serial")
+    exact = HORIZON_S / compute_markov_mttdl_s(table.scheme, 10 * YEAR, 6 * HOUR, is_serial=order == "serial")
     for losses in both(table, sources, stated(sources, {"kind": "exponential", "mean": "6h"}, order)):
         assert_near(losses.incidents, exact)
 
@@ -90,7 +90,7 @@ def test_both_methods_give_the_markov_chain(scheme: str, order: str):
 def test_biasing_holds_where_failures_are_not_rare_and_counting_rejects():
     table, sources = table_of("replicas-3", 3, 1), [each_disk(3, 10)]
     waits = stated(sources, {"kind": "exponential", "mean": "100h"})
-    exact = HORIZON_S / markov_mttdl_s(table.scheme, YEAR / 10, 100 * HOUR, is_serial=False)
+    exact = HORIZON_S / compute_markov_mttdl_s(table.scheme, YEAR / 10, 100 * HOUR, is_serial=False)
     assert_near(estimate_by_biasing(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, exact)
     with pytest.raises(Degenerate, match="too often"):
         estimate_by_counting(table, sources, waits, HORIZON_S, 0.01, stream())
@@ -115,7 +115,7 @@ def test_chunks_on_the_same_disks_are_one_incident():
 
 def test_chunks_that_are_repaired_one_by_one_make_more_incidents_of_fewer_chunks():
     table, sources = table_of("replicas-2", 2, 1, copies=9), [each_disk(2, 0.1)]
-    waits = Waits((HOUR * middles(EVEN)).reshape(1, 1, QUANTILES), np.zeros(1))
+    waits = Waits((HOUR * compute_midpoints(EVEN)).reshape(1, 1, QUANTILES), np.zeros(1))
     counted, biased = both(table, sources, waits)
     # The last of nine uniform waits ends after nine tenths of the hour.
     exact = 100 * 2 * 0.1 * 0.1 * 0.9 * HOUR / YEAR
@@ -239,9 +239,9 @@ def test_incidents_late_in_a_repair_are_sampled_as_precisely_as_stated() -> None
     repair_s = 10 * HOUR
     per_year = 0.02
     rows = np.repeat(list(combinations(range(disk_count), 3)), 1000, axis=0)
-    table = PieceTable(redundancy_from("replicas-3"), rows, np.full(len(rows), 1000), disk_count)
+    table = PieceTable(parse_redundancy("replicas-3"), rows, np.full(len(rows), 1000), disk_count)
     sources = [each_disk(disk_count, per_year)]
-    waits = Waits(np.tile(repair_s * middles(EVEN), (1, 2, 1)), np.zeros(1))
+    waits = Waits(np.tile(repair_s * compute_midpoints(EVEN), (1, 2, 1)), np.zeros(1))
     config = DurabilityConfig(precision=0.1)
     expected = math.perm(disk_count, 3) * (per_year / YEAR) ** 3 * repair_s**2 / 2 * HORIZON_S
     estimates = [

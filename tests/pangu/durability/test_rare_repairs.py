@@ -6,7 +6,7 @@ import math
 
 import pytest
 
-from feitian_sim.experiments.durability.task import variant_document
+from feitian_sim.experiments.durability.task import assess_variant
 from feitian_sim.experiments.losses.estimator import LossEstimator
 from feitian_sim.scenario import load
 from tests.support.paths import TEST_DATA
@@ -21,7 +21,7 @@ def test_a_rare_rebuild_counts_and_only_a_slow_replacement_limits_it(replace_s: 
     """One slot rebuilds a disk's 291 pieces, each in 67 MB / 50 MB/s + 0.45 s. The mean one waits for half."""
     # In one rack, no default loss of racks adds to the repairs.
     one_rack = "cluster.racks=1", "cluster.machines_per_rack=3"
-    document = variant_document(load(CASE, [*one_rack, f"faults[0].replace_after={replace_s}s"]))
+    document = assess_variant(load(CASE, [*one_rack, f"faults[0].replace_after={replace_s}s"]))
     figures = document["figures"]
     rebuilt = 3 * 0.02 * 291
     assert figures["durability.repair_read_bytes"]["value"] == pytest.approx((rebuilt + 3) * 2 * PIECE_BYTES, rel=0.02)

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from feitian_sim.experiments.losses.estimator import LossEstimator
-from feitian_sim.experiments.losses.figures import loss_figures
+from feitian_sim.experiments.losses.figures import compute_loss_figures
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.scenario import Loaded, build
 from feitian_sim.scenario.load import load_text
@@ -44,10 +44,10 @@ def loaded(placement: str, redundancy: str, *overrides: str) -> Loaded:
 def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, float, float]:
     """Return the nines, P(any loss), and the time at risk after the loss of a machine."""
     assessment = LossEstimator(loaded(placement, redundancy, *overrides))
-    answer = assessment.verdict(["biasing"]).answer
+    answer = assessment.reach_verdict(["biasing"]).answer
     assert answer is not None
     assert answer.losses is not None
-    figures = loss_figures(answer.losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
+    figures = compute_loss_figures(answer.losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m0}}]"
     run = build(loaded(placement, redundancy, *overrides, loss, "duration=30d", "sample_every=1d")).run()
     return (
@@ -94,7 +94,9 @@ durability: {precision: 0.01, repair: {time: 1h, assume_spares: true}}
 
     def estimate(max_pieces: int) -> Estimate:
         answer = (
-            LossEstimator(load_text(scenario, overrides=[f"pangu.max_pieces={max_pieces}"])).verdict(["counting"]).answer
+            LossEstimator(load_text(scenario, overrides=[f"pangu.max_pieces={max_pieces}"]))
+            .reach_verdict(["counting"])
+            .answer
         )
         assert answer is not None
         assert answer.losses is not None

@@ -17,7 +17,7 @@ _STEP_NS = 10
 def evaluate(*events: str) -> int:
     """Judge a history of one block, each event as ``client action value``; returns the number of checked events."""
     invariant = BlocksAreAsWritten()
-    handlers = invariant.subscriptions()
+    handlers = invariant.build_subscriptions()
     numbers: dict[str, int] = {}
     for place, event in enumerate(events, 1):
         holder, action, value = f"{event} - -".split()[:3]

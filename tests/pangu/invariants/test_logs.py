@@ -21,18 +21,18 @@ def reported(invariant, *facts, start_ns=0):
             read = SimpleNamespace(
                 client="c", path="/log", started_ns=now_ns - 1, content=fact, offset_bytes=0, end_bytes=-1
             )
-            invariant.subscriptions()["pangu.records_read"](now_ns, read)
+            invariant.build_subscriptions()["pangu.records_read"](now_ns, read)
         else:
             offset, record = fact
             appended = SimpleNamespace(path="/log", writer="", offset_bytes=offset, content=record)
-            invariant.subscriptions()["pangu.log_appended"](now_ns, appended)
+            invariant.build_subscriptions()["pangu.log_appended"](now_ns, appended)
     return invariant.evaluated
 
 
 def watch_new_file(kind: str) -> LogsAreWhole:
     """Return the invariant after the file `/log` was created with this kind."""
     invariant = LogsAreWhole()
-    invariant.subscriptions()["pangu.record_chosen"](0, _record(1, "create", kind))
+    invariant.build_subscriptions()["pangu.record_chosen"](0, _record(1, "create", kind))
     return invariant
 
 
@@ -62,7 +62,7 @@ def _record(index, op, other=""):
 
 def test_a_sealed_log_reads_the_same_and_gets_nothing():
     stays = SealedLogsStay()
-    chosen = stays.subscriptions()["pangu.record_chosen"]
+    chosen = stays.build_subscriptions()["pangu.record_chosen"]
     chosen(0, _record(1, "add"))
     reported(stays, A1, f"{A1} {A2}")
     chosen(15, _record(2, "finish"))

@@ -22,7 +22,7 @@ def broken_by(*story: Fact) -> str:
     invariants = (reads, ReplicasHoldThePromise(reads), DamageIsNotServed(reads), GoodCopiesStay(CheckConfig()))
     try:
         for now_ns, fact in enumerate(story):
-            for subscribe in filter(None, (invariant.subscriptions().get(fact.kind) for invariant in invariants)):
+            for subscribe in filter(None, (invariant.build_subscriptions().get(fact.kind) for invariant in invariants)):
                 subscribe(now_ns, fact)
     except InvariantViolated as error:
         return error.violation.invariant

@@ -23,7 +23,7 @@ class _Oracle:
 
     def notify(self, holders: str, *, promised: bool = True) -> None:
         fact = ChunkStatus(7, 1, holders, holders, 4, promised)
-        self.invariant.subscriptions()["pangu.chunk_status"](9_000_000_000, fact)
+        self.invariant.build_subscriptions()["pangu.chunk_status"](9_000_000_000, fact)
 
 
 @pytest.fixture
@@ -55,6 +55,6 @@ def test_what_is_outside_the_core_alone_was_not_to_be_lost_if_it_was_promised(or
 
 def test_a_new_chunk_of_a_random_access_file_has_time_to_get_its_replicas(oracle: _Oracle):
     created = SimpleNamespace(op="blocks", chunk=7)
-    oracle.invariant.subscriptions()["pangu.record_chosen"](8_900_000_000, created)
+    oracle.invariant.build_subscriptions()["pangu.record_chosen"](8_900_000_000, created)
     oracle.notify("r0/m0 r1/m0")
     assert not oracle.invariant.evaluated

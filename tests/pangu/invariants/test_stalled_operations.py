@@ -16,7 +16,7 @@ from feitian_sim.pangu.invariants.files import FilesAreServedAgain
 def handlers():
     """Recovery is due at 6 s, and a stall counts from 9 s on."""
     config = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": ["r0/m0"]}})
-    return FilesAreServedAgain(config).subscriptions()
+    return FilesAreServedAgain(config).build_subscriptions()
 
 
 def test_an_operation_that_started_during_the_faults_must_not_fail_long_after_them(handlers):

@@ -44,7 +44,7 @@ READS = "load=[{kind: read, read_size: %s, %s}]"
 def test_the_default_carries_twice_what_loads_and_servers_allow(settings: list[str], machines: int):
     loaded = load_text(CLUSTER, overrides=settings)
     assert loaded.scenario.cluster.client_config.machines == machines
-    assert load_text(loaded.resolved_yaml()).scenario.cluster.client_config.machines == machines
+    assert load_text(loaded.format_resolved_yaml()).scenario.cluster.client_config.machines == machines
 
 
 @pytest.mark.parametrize("model", [pytest.param("explicit", marks=pytest.mark.slow), "batched"])

@@ -163,7 +163,7 @@ def test_arrivals_beyond_max_in_flight_are_dropped_and_counted() -> None:
     harness = Harness({**WRITE, **ARRIVAL, "max_in_flight": 3}, took_ns=100 * SECOND).run()
     assert len(harness.cell.done) == 3
     assert harness.loads[0].driver.dropped == 16
-    assert harness.tables.columns("workloads.dropped")["arrival"].tolist() == list(range(3, 19))
+    assert harness.tables.view_columns("workloads.dropped")["arrival"].tolist() == list(range(3, 19))
 
 
 def test_a_slow_system_moves_no_draw() -> None:

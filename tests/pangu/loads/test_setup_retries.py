@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.fuxi.packages.pangu_source import package_path
+from feitian_sim.fuxi.packages.pangu_source import format_package_path
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.scenario import build, load_text
@@ -17,7 +17,7 @@ def _succeeded(text: str, op: str) -> list[str]:
     platform = build(load_text(CLUSTER + text))
     platform.run()
     assert platform.facts is not None
-    rows = platform.facts.columns("pangu.operation")
+    rows = platform.facts.view_columns("pangu.operation")
     return [path for path, kind, ok in zip(rows["path"], rows["op"], rows["ok"], strict=True) if ok and kind == op]
 
 
@@ -27,7 +27,7 @@ pangu: {client: {deadline: 2s}}
 fuxi: {packages: {tool: {size: 1MiB, copies: 1}}}
 faults: [{kind: process-kill, at: 1ms, restart_after: 12s, target: {role: pangu.chunkserver, mode: all}}]
 """
-    assert _succeeded(text, "write") == [package_path("tool", 0)]
+    assert _succeeded(text, "write") == [format_package_path("tool", 0)]
 
 
 def test_an_append_load_starts_although_the_reply_to_a_creation_was_lost(monkeypatch: pytest.MonkeyPatch) -> None:

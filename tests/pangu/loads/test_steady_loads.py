@@ -81,5 +81,5 @@ def test_only_an_open_load_has_a_backlog(model, load, is_backlog):
     tables = run([load], {**ONE_CHUNK, "model": model}, cluster=ONE_DISK, duration="4s").tables
     requests = LoadRequests.of_any_kind(with_bins(tables), "get", ["pangu.operation"])
     assert (measure_whole_run(requests).offered_per_s is not None) == is_backlog
-    assert requests.latency(requests.load == "get").has_backlog == is_backlog
-    assert tables.durations([0.1], "pangu.operation").has_backlog == is_backlog
+    assert requests.measure_latency(requests.load == "get").has_backlog == is_backlog
+    assert tables.collect_durations([0.1], "pangu.operation").has_backlog == is_backlog

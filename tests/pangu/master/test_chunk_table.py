@@ -55,14 +55,14 @@ def test_locations_agree_with_a_dict_of_lists(steps):
                 for chunk in chunks:
                     remove(chunk, server)
     for chunk, servers in model.items():
-        assert sorted(locations.servers(chunk)) == sorted(servers)
-        assert locations.copies(chunk) == len(servers)
+        assert sorted(locations.list_servers(chunk)) == sorted(servers)
+        assert locations.count_copies(chunk) == len(servers)
     for server in range(7):
         held = sorted(chunk for chunk, servers in model.items() if server in servers)
         assert locations.list_chunks_on(server).tolist() == held
         assert locations.count_on(server) == len(held)
     chunks = [*model, 2000]
-    assert locations.servers_of(chunks) == [locations.servers(chunk) for chunk in chunks]
+    assert locations.list_servers_by_chunk(chunks) == [locations.list_servers(chunk) for chunk in chunks]
 
 
 def test_the_table_grows_and_remembers():
@@ -96,4 +96,4 @@ def test_a_chunk_that_was_never_placed_has_no_locations():
     Locations(WIDTH).set_absent(chunks, 1)
     locations = Locations(WIDTH)
     locations.add_many(chunks, 2)
-    assert locations.servers(5000) == (2,)
+    assert locations.list_servers(5000) == (2,)

@@ -27,7 +27,9 @@ def test_phi_detects_a_punctual_server_at_the_normal_quantile(threshold: int, de
         "faults=[{kind: machine-crash, at: 40s, target: {machine: r5/m0}}]",
     ]
     metrics = build(load(EXAMPLE, _SMALL + settings)).run().metrics
-    last_s = BeatTimes(Simulation(42), 3 * SECOND, 10 * MILLISECOND).last_arrival_ns("r5/m0", 40 * SECOND) / SECOND
+    last_s = (
+        BeatTimes(Simulation(42), 3 * SECOND, 10 * MILLISECOND).compute_last_arrival_ns("r5/m0", 40 * SECOND) / SECOND
+    )
     assert 40 + metrics["pangu.detection_s.max"] == pytest.approx(last_s + 3 + 0.1 * deviations + 0.005, abs=0.006)
 
 
@@ -78,21 +80,21 @@ def test_intervals_leave_out_reports_outages_and_pauses_of_the_master() -> None:
     detector.discount_pause(25, 45)
     for sent_ns, at_ns in ((29, 46), (39, 46), (49, 50), (59, 60)):
         detector.record_heartbeat(0, sent_ns, at_ns)
-    assert (detector.next_check_ns(60), detector.pop_timed_out(79), detector.pop_timed_out(80)) == (80, [], [0])
+    assert (detector.find_next_check_ns(60), detector.pop_timed_out(79), detector.pop_timed_out(80)) == (80, [], [0])
     detector.record_contact(0, 95)
     detector.record_heartbeat(0, 99, 100)
     assert policy._seen == [None, 10, None, None, None, 10, "returned after 35", None]
-    assert (detector.pop_timed_out(120), detector.next_check_ns(120), detector.pop_timed_out(130)) == ([], 130, [0])
+    assert (detector.pop_timed_out(120), detector.find_next_check_ns(120), detector.pop_timed_out(130)) == ([], 130, [0])
 
 
 def test_the_configured_timeout_is_the_limit_and_applies_to_an_added_server() -> None:
-    assert FailureDetector(1, 15, 1, 0, Recorder(), 10).next_check_ns(0) == 15
+    assert FailureDetector(1, 15, 1, 0, Recorder(), 10).find_next_check_ns(0) == 15
     detector = FailureDetector(1, 1000, 1, 0, policy := Recorder(), 10)
     assert detector.pop_timed_out(20) == [0]
     detector.expect(0, 50)
-    assert detector.next_check_ns(50) == 1050
+    assert detector.find_next_check_ns(50) == 1050
     detector.record_contact(0, 60)
-    assert (detector.next_check_ns(60), policy._seen) == (80, [])
+    assert (detector.find_next_check_ns(60), policy._seen) == (80, [])
 
 
 def test_the_batched_model_rejects_a_detector_before_it_starts() -> None:

@@ -32,8 +32,8 @@ faults: [{kind: machine-crash, at: 30s, target: {machine: r1/m1}}]
 )
 def test_chunks_that_are_closed_without_a_crashed_server_are_not_copied_to_it(settings):
     tables = build(load_text(APPENDS, overrides=settings)).run().tables
-    assert len(tables.column("pangu.repair", "time_s")) > 0
-    assert list(tables.column("pangu.repair_failed", "target")) == []
+    assert len(tables.read_column("pangu.repair", "time_s")) > 0
+    assert list(tables.read_column("pangu.repair_failed", "target")) == []
 
 
 def test_a_failed_repair_does_not_wait_for_the_delay_of_a_later_loss():
@@ -49,8 +49,8 @@ def test_a_failed_repair_does_not_wait_for_the_delay_of_a_later_loss():
           - {kind: process-kill, at: 32s, restart_after: 100ms, target: {role: pangu.chunkserver, machine: r5/m0}}
     """
     tables = build(load_text(scenario)).run().tables
-    failed_chunks = set(tables.column("pangu.repair_failed", "chunk"))
-    repairs = zip(tables.column("pangu.repair", "chunk"), tables.column("pangu.repair", "time_s"), strict=True)
+    failed_chunks = set(tables.read_column("pangu.repair_failed", "chunk"))
+    repairs = zip(tables.read_column("pangu.repair", "chunk"), tables.read_column("pangu.repair", "time_s"), strict=True)
     retries_s = [time_s for chunk, time_s in repairs if chunk in failed_chunks]
     assert retries_s
     assert max(retries_s) < 50

@@ -12,13 +12,13 @@ from feitian_sim.runtime.failure_detector import FailureDetector
 def test_a_silent_server_is_reported_once_until_it_is_seen_again():
     detector = FailureDetector(3, timeout_ns=30, scan_ns=10, now_ns=0)
     detector.record_contact(1, 5)
-    assert detector.next_check_ns(5) == 30
+    assert detector.find_next_check_ns(5) == 30
     assert detector.pop_timed_out(30) == [0, 2]
     assert detector.pop_timed_out(40) == [1]
     assert detector.pop_timed_out(50) == []
-    assert detector.next_check_ns(50) is None
+    assert detector.find_next_check_ns(50) is None
     detector.record_contact(0, 60)
-    assert detector.next_check_ns(60) == 90
+    assert detector.find_next_check_ns(60) == 90
     assert detector.pop_timed_out(90) == [0]
 
 
@@ -34,11 +34,11 @@ def test_an_elided_server_is_never_silent():
 
 def test_a_pause_of_the_leader_is_not_silence():
     detector = FailureDetector(2, timeout_ns=30, scan_ns=10, now_ns=0)
-    assert detector.next_check_ns(0) == 30
+    assert detector.find_next_check_ns(0) == 30
     detector.record_contact(1, 60)
     detector.discount_pause(10, 60)
     assert detector.pop_timed_out(60) == []
-    assert detector.next_check_ns(60) == 80
+    assert detector.find_next_check_ns(60) == 80
     assert detector.pop_timed_out(80) == [0]
     assert detector.pop_timed_out(90) == [1]
 
@@ -49,7 +49,7 @@ def test_polling_when_notified_finds_everybody_at_the_first_tick_past_the_timeou
     for server, at in enumerate(received):
         detector.record_contact(server, at)
     now, found = max(received), {}
-    while (check := detector.next_check_ns(now)) is not None:
+    while (check := detector.find_next_check_ns(now)) is not None:
         assert check > now
         assert check % scan == 0
         now = check

@@ -46,7 +46,7 @@ def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_
     assert ran.metrics["pangu.acknowledged_lost_count"] == 0
     assert ran.metrics["pangu.wrong_bytes_count"] == 0
     assert ran.metrics["pangu.longest_pause_s"] < 10
-    ready = ran.facts.columns("pangu.master_ready")
+    ready = ran.facts.view_columns("pangu.master_ready")
     # The first of them is active at the start: only its loss makes another one so.
     assert len(ready["time_s"]) == (2 if master == "r0/m0" else 1)
 
@@ -61,7 +61,7 @@ def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_
     assert old is not None
     # A client on the master's own machine, which the cut does not separate from it.
     owner = platform.sim.owner("local")
-    endpoint = platform.kuafu.endpoint(owner, old.machine, 50_000, platform.identities.user("local"))
+    endpoint = platform.kuafu.open_endpoint(owner, old.machine, 50_000, platform.identities.issue_for_user("local"))
     answers: list[tuple[int, str, Any]] = []
 
     def request(number: int) -> None:
@@ -81,7 +81,7 @@ def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_
     ran = platform.run()
     assert ran.metrics["pangu.acknowledged_lost_count"] == 0
     replaced_ns = min(
-        int(time * SECOND) for time in ran.facts.columns("pangu.master_ready")["time_s"].tolist() if time > 15
+        int(time * SECOND) for time in ran.facts.view_columns("pangu.master_ready")["time_s"].tolist() if time > 15
     )
     healed_ns = 45 * SECOND
     late = [answer for time, _, answer in answers if replaced_ns <= time < healed_ns]

@@ -76,8 +76,8 @@ def test_p6_growth_is_balanced_with_little_more_than_the_optimum(rebalance: Any,
     assert min(redundancy(harness)) == max(redundancy(harness)) == 3
     context = harness.core.context
     for chunk in range(context.state.chunks.count):
-        assert context.policy.satisfied(context.view, context.locations.servers(chunk))
-        assert sorted(harness.holders(chunk)) == sorted(context.locations.servers(chunk))
+        assert context.policy.satisfied(context.view, context.locations.list_servers(chunk))
+        assert sorted(harness.holders(chunk)) == sorted(context.locations.list_servers(chunk))
 
 
 @pytest.mark.parametrize("kind", ["none", "lazy"])
@@ -272,7 +272,7 @@ def test_p6_chunks_that_cannot_go_yet_hold_up_nobody_behind_them():
     harness.do(client.create("/log"))
     harness.do(client.append("/log", MIB))
     (chunk,) = harness.chunks("/log")
-    holder = harness.machine(harness.core.context.locations.servers(chunk)[-1])
+    holder = harness.machine(harness.core.context.locations.list_servers(chunk)[-1])
     # Everything that is on the server now is being written, as far as the master knows, but for every third chunk.
     drains = harness.core._migration._drains
     drains._is_being_written = lambda chunk, _: chunk % 3 != 0
@@ -292,7 +292,7 @@ def test_p6_an_appender_moves_on_from_a_server_that_is_drained():
     harness.do(client.create("/log"))
     harness.do(client.append("/log", MIB))
     (chunk,) = harness.chunks("/log")
-    holder = harness.machine(harness.core.context.locations.servers(chunk)[-1])
+    holder = harness.machine(harness.core.context.locations.list_servers(chunk)[-1])
     harness.order(harness.sim.now / SECOND + 1, holder.name, "drain")
 
     def appends() -> Any:
@@ -375,8 +375,8 @@ def test_p6_a_master_that_dies_in_the_middle_of_moves_leaves_every_chunk_whole_a
     grow(harness, until_s=1200)
     context = harness.core.context
     for chunk in range(context.state.chunks.count):
-        assert context.policy.satisfied(context.view, context.locations.servers(chunk))
-        assert sorted(harness.holders(chunk)) == sorted(context.locations.servers(chunk))
+        assert context.policy.satisfied(context.view, context.locations.list_servers(chunk))
+        assert sorted(harness.holders(chunk)) == sorted(context.locations.list_servers(chunk))
     assert set(redundancy(harness)) == {3}
     assert not harness.table("pangu.chunk_lost")
 
@@ -412,7 +412,7 @@ def test_p6_orders_that_are_given_while_no_master_is_active_are_executed_by_the_
     (ready,) = (row for row in harness.table("pangu.master_ready") if row["time_s"] > 10)
     (started,) = harness.table("pangu.drain_started")
     assert started["time_s"] > ready["time_s"]
-    assert harness.core.context.state.roster.mode(harness.machines.machine("r1/m1").index) == "in-service"
+    assert harness.core.context.state.roster.get_mode(harness.machines.machine("r1/m1").index) == "in-service"
     assert not harness.table("pangu.operation_rejected")
 
 
@@ -437,7 +437,7 @@ def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died
     # The other masters have the record that the server is retired, and this one does not know that they have.
     harness.at(10.0002, harness.cell.daemons[0].kill)
     harness.run(60)
-    assert harness.core.context.state.roster.mode(harness.machines.machine("r1/m1").index) == "retired"
+    assert harness.core.context.state.roster.get_mode(harness.machines.machine("r1/m1").index) == "retired"
     assert len(harness.table("pangu.drained")) == 1
     harness.run(120)
     assert not harness.machines.machine("r1/m1").up

@@ -73,11 +73,11 @@ def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
     context = harness.core.context
     table = context.state.chunks
     for chunk in np.flatnonzero(table.present).tolist():
-        known = sorted(context.locations.servers(chunk))
+        known = sorted(context.locations.list_servers(chunk))
         assert known == sorted(server for server in harness.holders(chunk) if harness.machine(server).up)
         assert len(known) == 3 or not table.sealed[chunk]
     for replicas in harness.cell.local_replicas.values():
-        assert replicas.used_bytes == replicas.holdings()[2].sum()
+        assert replicas.used_bytes == replicas.list_holdings()[2].sum()
     assert not context.state.roster.list_leaving()
     assert len(harness.table("pangu.drained")) == 3
     assert not len(harness.core._migration.moves)

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from feitian_sim.pangu.master.namespace import BulkFiles, Namespace, NamespaceError, dataset_path
+from feitian_sim.pangu.master.namespace import BulkFiles, Namespace, NamespaceError, format_dataset_path
 
 
 def tree() -> Namespace:
@@ -18,16 +18,16 @@ def tree() -> Namespace:
 
 
 def test_directories_above_a_file_come_with_it():
-    assert tree().names("/") == ("a/",)
-    assert tree().names("/a/") == ("b/",)
-    assert tree().names("/a/b/") == ("f",)
+    assert tree().list_names("/") == ("a/",)
+    assert tree().list_names("/a/") == ("b/",)
+    assert tree().list_names("/a/b/") == ("f",)
 
 
 def test_rename_keeps_the_chunks_and_delete_returns_them():
     names = tree()
     names.rename("/a/b/f", "/c/g")
-    assert names.chunks("/c/g") == [7]
-    assert names.names("/a/b/") == ()
+    assert names.list_chunks("/c/g") == [7]
+    assert names.list_names("/a/b/") == ()
     assert names.delete("/c/g") == [7]
     assert not names.is_file("/c/g")
 
@@ -44,7 +44,7 @@ def test_rename_keeps_the_chunks_and_delete_returns_them():
         (lambda names: names.delete("/a/"), "not empty"),
         (lambda names: names.delete("/"), "not empty"),
         (lambda names: names.delete("/nothing"), "no file"),
-        (lambda names: names.names("/nothing/"), "no directory"),
+        (lambda names: names.list_names("/nothing/"), "no directory"),
         (lambda names: names.make_directory("/x"), "directory"),
         (lambda names: names.rename("/a/b/f", "/a/b/f"), "already there"),
     ],
@@ -53,22 +53,22 @@ def test_what_the_tree_rejects(act, message):
     names = tree()
     with pytest.raises(NamespaceError, match=message):
         act(names)
-    assert names.chunks("/a/b/f") == [7]
+    assert names.list_chunks("/a/b/f") == [7]
 
 
 def test_files_of_the_dataset_are_rows_until_they_are_changed():
     names = Namespace()
     names.load(BulkFiles(np.array([0, 2, 3], dtype=np.int64)))
-    first, second = dataset_path(0), dataset_path(1)
-    assert names.chunks(first) == [0, 1]
+    first, second = format_dataset_path(0), format_dataset_path(1)
+    assert names.list_chunks(first) == [0, 1]
     names.add_chunk(second, 9)
-    assert names.chunks(second) == [2, 9]
+    assert names.list_chunks(second) == [2, 9]
     names.rename(first, "/moved")
-    assert names.chunks("/moved") == [0, 1]
+    assert names.list_chunks("/moved") == [0, 1]
     assert not names.is_file(first)
     assert names.file_count == 2
     assert names.delete(second) == [2, 9]
-    assert names.names("/dataset/") == ()
+    assert names.list_names("/dataset/") == ()
 
 
 @pytest.mark.slow
@@ -82,8 +82,8 @@ def test_files_of_the_dataset_are_rows_until_they_are_changed():
 def test_the_tree_agrees_with_a_dict(steps):
     names = Namespace()
     names.load(BulkFiles(np.arange(4, dtype=np.int64)))
-    paths = [dataset_path(0), dataset_path(1), "/a/x", "/a/y", "/b/x", "/z"]
-    model = {dataset_path(number): [number] for number in range(3)}
+    paths = [format_dataset_path(0), format_dataset_path(1), "/a/x", "/a/y", "/b/x", "/z"]
+    model = {format_dataset_path(number): [number] for number in range(3)}
     for number, (what, step, two) in enumerate(steps):
         path, other = paths[step], paths[two]
         try:
@@ -104,5 +104,5 @@ def test_the_tree_agrees_with_a_dict(steps):
         except NamespaceError:
             wanted = path in model
             assert wanted == (what == "create") or (what == "rename" and other in model)
-    assert {path: names.chunks(path) for path in [*paths, dataset_path(2)] if names.is_file(path)} == model
+    assert {path: names.list_chunks(path) for path in [*paths, format_dataset_path(2)] if names.is_file(path)} == model
     assert names.file_count == len(model)

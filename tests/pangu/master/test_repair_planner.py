@@ -12,7 +12,7 @@ from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
-from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.testing.placement import cluster
 
 
@@ -23,7 +23,7 @@ def planner(holders: list[tuple[int, ...]], racks=(2, 2, 2, 2), placement="rack-
     for chunk, servers in enumerate(holders):
         for server in servers:
             locations.add(chunk, server)
-    policy = placement_from(placement)
+    policy = create_placement_policy(placement)
     stream = Simulation(seed=3).stream("repair")
     return RepairScheduler(
         config=RepairConfig.model_validate({"per_cluster": 100, **config}),
@@ -155,7 +155,7 @@ def test_every_short_chunk_waits_or_runs_whatever_happens(steps):
                 made.on_clone_ended(clone.chunk, now_ns=0)
                 if what == "finish":
                     made.chunks.locations.add(clone.chunk, clone.target)
-                if made.chunks.locations.copies(clone.chunk) < 3:
+                if made.chunks.locations.count_copies(clone.chunk) < 3:
                     made.add([clone.chunk], 0)
     assert len(made.slots.running) == len(running)
     assert made.planner.view.clones_in.sum() == made.planner.view.clones_out.sum() == len(running)
@@ -164,10 +164,10 @@ def test_every_short_chunk_waits_or_runs_whatever_happens(steps):
         for clone in [*running.values(), *started(made)]:
             made.on_clone_ended(clone.chunk, now_ns=0)
             made.chunks.locations.add(clone.chunk, clone.target)
-            if made.chunks.locations.copies(clone.chunk) < 3:
+            if made.chunks.locations.count_copies(clone.chunk) < 3:
                 made.add([clone.chunk], 0)
         running = {}
-    copies = [made.chunks.locations.copies(chunk) for chunk in range(20)]
+    copies = [made.chunks.locations.count_copies(chunk) for chunk in range(20)]
     assert all(count in (0, 3) or count > 3 for count in copies)
     assert len(made.queue.waiting) == 0
 

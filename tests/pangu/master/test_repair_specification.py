@@ -13,7 +13,7 @@ from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.repair.slots import Clone
-from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.testing.placement import cluster
 
 CHUNKS = 10
@@ -41,7 +41,7 @@ class Recovery:
             for _ in range(3):
                 self.store(chunk, draw.choice(self.list_on_other_racks(chunk)))
         stream = Simulation(seed).stream("repair")
-        policy = placement_from("rack-spread")
+        policy = create_placement_policy("rack-spread")
         known = ChunkView(replicas=3, table=chunks, locations=self.locations, policy=policy, stripe_policy=policy)
         self.planner = RepairScheduler(config=self.config, chunks=known, view=self.view, stream=stream)
         self.running: dict[int, Clone] = {}

@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.measures.metric import Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Tables, get_upper_bound, measure
 from feitian_sim.pangu.metrics.core import METRICS
 
 
@@ -36,13 +36,13 @@ def test_repairs_of_which_none_has_ended_have_a_rate_and_latencies():
 def test_replicas_that_are_missing_without_a_detection_are_not_restored():
     """They were missing from 40 s to 60 s, and are missing again since 80 s."""
     found = _measured(pangu__at_risk={"since_s": [40.0, 60.0, 80.0], "groups": [7, 0, 2], "critical_groups": [0, 0, 0]})
-    assert (found["pangu.time_at_risk_s"], upper_bound(found["pangu.time_at_risk_s"])) == (40, np.inf)
-    assert (found["pangu.restore_after_detection_s"], upper_bound(found["pangu.restore_after_detection_s"])) == (
+    assert (found["pangu.time_at_risk_s"], get_upper_bound(found["pangu.time_at_risk_s"])) == (40, np.inf)
+    assert (found["pangu.restore_after_detection_s"], get_upper_bound(found["pangu.restore_after_detection_s"])) == (
         0,
         np.inf,
     )
     whole = _measured(pangu__at_risk={"since_s": [40.0, 60.0], "groups": [7, 0], "critical_groups": [0, 0]})
-    assert upper_bound(whole["pangu.time_at_risk_s"]) == 20
+    assert get_upper_bound(whole["pangu.time_at_risk_s"]) == 20
     assert "pangu.restore_after_detection_s" not in whole
 
 

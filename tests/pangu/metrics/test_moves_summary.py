@@ -36,7 +36,7 @@ def run(model, *settings):
 
 
 def last_move_s(result):
-    return max(result.tables.column(kind, "time_s").max(initial=0) for kind in ("pangu.move", "pangu.move_batch"))
+    return max(result.tables.read_column(kind, "time_s").max(initial=0) for kind in ("pangu.move", "pangu.move_batch"))
 
 
 @pytest.fixture
@@ -141,7 +141,7 @@ def test_the_repair_delay_of_a_chunk_whose_move_is_aborted_starts_at_its_loss(pl
     settings = f"pangu.placement={placement}", "pangu.repair={delay: 200s, delays_last_copy: true, rate: 1MB/s}"
     fault = "faults=[{kind: disk-fail, at: 60s, target: {disk: [r2/m0/d0, r2/m1/d0], mode: all}}]"
     result = run("batched", *settings, fault)
-    assert result.tables.column("pangu.repair", "started_s").min() == pytest.approx(60 + 200)
+    assert result.tables.read_column("pangu.repair", "started_s").min() == pytest.approx(60 + 200)
 
 
 @both_models

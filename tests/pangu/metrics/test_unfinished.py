@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 from tests.support.pangu.cell_harness import CellHarness
@@ -83,7 +83,7 @@ def test_an_outage_that_lasts_to_the_end_is_a_pause():
         # Since the last answer, which came within a client's second of thought before or after the outage started.
         assert 59 < metrics["pangu.longest_pause_s"] < 61
         # Nobody serves any of them, whether the master has noticed or not.
-        stored = done.tables.column("pangu.survival", "chunks")[-1]
+        stored = done.tables.read_column("pangu.survival", "chunks")[-1]
         assert metrics["pangu.chunks_unavailable_max_count"] == stored
         assert metrics["pangu.operations_open_count"] == 8
 
@@ -116,9 +116,9 @@ load: [{{kind: read, name: r, clients: 1, limit: {limit}}}]
 def test_the_last_operation_of_a_load_was_to_end():
     last = _limited(2)["pangu.read_latency_s.max"]
     # 1 GB at 1 Gbit/s, and for each of its 15 chunks a request and 12.7 ms of positioning.
-    assert (float(last), upper_bound(last)) == (pytest.approx(8.02 + 15 * 0.0127, abs=0.01), np.inf)
+    assert (float(last), get_upper_bound(last)) == (pytest.approx(8.02 + 15 * 0.0127, abs=0.01), np.inf)
     # The same read of a load that would continue is one of many, and has not lasted for as long as the first.
-    assert upper_bound(_limited(3)["pangu.read_latency_s.max"]) == float(last)
+    assert get_upper_bound(_limited(3)["pangu.read_latency_s.max"]) == float(last)
 
 
 @pytest.mark.slow

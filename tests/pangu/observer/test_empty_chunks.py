@@ -27,19 +27,23 @@ def test_a_chunk_without_replicas_is_lost_only_if_it_has_bytes(size_bytes: int, 
     context = harness.core.context
     assert context.state.chunks.sealed[chunk] == is_sealed
     log_disks = [server.disk for server in harness.cell.masters.servers]
-    for server in context.locations.servers(chunk):
+    for server in context.locations.list_servers(chunk):
         for disk in harness.machine(server).disks:
             if disk not in log_disks:
                 disk.fail("a test")
     harness.settle(2)
-    assert not context.locations.servers(chunk)
+    assert not context.locations.list_servers(chunk)
     truth = harness.cell.truth
-    assert (truth.survival().lost, truth.count_acknowledged_files().lost_bytes) == (lost, lost)
+    assert (truth.measure_survival().lost, truth.count_acknowledged_files().lost_bytes) == (lost, lost)
     # The master does not know whether an open chunk has bytes, and reports it as unavailable only.
     assert len(harness.table("pangu.chunk_lost")) == (lost if is_sealed else 0)
     if not size_bytes:
         # Nothing can be repaired, and nothing is at risk.
-        assert (truth.survival().under_replicated, truth.shortfall().missing, truth.shortfall().critical) == (0, 0, 0)
+        assert (
+            truth.measure_survival().under_replicated,
+            truth.compute_shortfall().missing,
+            truth.compute_shortfall().critical,
+        ) == (0, 0, 0)
         truth.sample()
         assert [row for row in harness.table("pangu.shortage") if row["replicas"] != row["expected"]] == []
     if is_sealed and not size_bytes:

@@ -42,7 +42,7 @@ def test_the_shortfall_is_that_of_all_chunks(steps):
                 changed, locations.changed = locations.changed, []
                 shortfall.update(locations.count_live(table.count), [changed])
                 there = [chunk for chunk in range(table.count) if table.present[chunk] and table.sealed[chunk]]
-                missing = [max(0, REPLICAS - locations.copies(chunk)) for chunk in there]
+                missing = [max(0, REPLICAS - locations.count_copies(chunk)) for chunk in there]
                 assert shortfall.by_level == [missing.count(level) for level in range(REPLICAS + 1)]
                 assert shortfall.missing == sum(missing)
 
@@ -63,8 +63,8 @@ def test_the_intact_replicas_are_those_on_the_disks():
         harness.do(client.create(f"/{number}"))
         harness.do(client.append(f"/{number}", 1 << 20))
         harness.run(harness.sim.now / 10**9 + 20)
-        state = truth.state()
-        counted = truth.intact_replicas(state)
+        state = truth.read_state()
+        counted = truth.count_intact_replicas(state)
         local_replicas = [replicas for replicas in harness.cell.local_replicas.values() if replicas.machine.up]
         for chunk in range(state.chunks.count):
             version = int(state.chunks.versions[chunk])

@@ -33,10 +33,10 @@ def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[RunResult, 
     platform = build(load_text(CELL.format(kind=kind, placement=placement)), run)
     core = platform.cell(PanguCell).masters.core
     assert core is not None
-    rows = [core.context.locations.servers(chunk) for chunk in range(640)]
+    rows = [core.context.locations.list_servers(chunk) for chunk in range(640)]
     names = core.context.view.names
     done = platform.run()
-    affected = {str(name) for name in done.facts.columns("faults.started")["target"]}
+    affected = {str(name) for name in done.facts.view_columns("faults.started")["target"]}
     return done, sum({names[server] for server in row} <= affected for row in rows)
 
 
@@ -55,7 +55,7 @@ def test_the_master_may_be_among_the_lost():
     platform = build(load_text(text), 0)
     core = platform.cell(PanguCell).masters.core
     assert core is not None
-    on_them = sum(max(core.context.locations.servers(chunk)) < 9 for chunk in range(640))
+    on_them = sum(max(core.context.locations.list_servers(chunk)) < 9 for chunk in range(640))
     assert platform.run().metrics["pangu.chunks_lost"] == on_them > 0
 
 

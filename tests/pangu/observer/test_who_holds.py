@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.facts.core import ChunkStatus
 from tests.support.pangu.cell_harness import MIB, CellHarness
 
@@ -30,7 +30,7 @@ def test_a_replica_that_is_too_short_or_damaged_or_old_is_none():
     whole = stores[0].get(chunk)
     assert whole is not None
     shorter = whole.extents[:-1]
-    stores[0].put(chunk, replace(whole, extents=shorter, crc=checksum(shorter)))
+    stores[0].put(chunk, replace(whole, extents=shorter, crc=compute_checksum(shorter)))
     assert holders() == sorted(names[1:])
     stores[1].rot(chunk, 0.5)
     assert holders() == names[2:]

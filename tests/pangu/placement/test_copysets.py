@@ -9,12 +9,12 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.even_sets import build_sets, compute_shares
 from feitian_sim.pangu.placement.policy import Ints
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.placement.spread import under_rule
+from feitian_sim.pangu.placement.spread import constrain_policy
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.wiring import build
@@ -54,7 +54,7 @@ def _simulate_sets(*settings: str) -> set[tuple[int, ...]]:
     platform = build(load_text(_CLUSTER, overrides=settings))
     platform.simulate()
     if platform.batched is not None:
-        return _list_sets(platform.batched.layout.servers().astype(np.int64))
+        return _list_sets(platform.batched.layout.build_server_table().astype(np.int64))
     master = platform.cell(PanguCell).masters.core
     assert master is not None
     context = master.context
@@ -131,8 +131,8 @@ class _Cell:
     def __init__(self, kind: str, rule: SpreadRule | None = None) -> None:
         self.view: ClusterView = cluster([5] * 12)
         self.stream = Simulation(seed=2).stream("x")
-        policy = placement_from(kind)
-        self.policy: PlacementPolicy = policy if rule is None else under_rule(policy, rule)
+        policy = create_placement_policy(kind)
+        self.policy: PlacementPolicy = policy if rule is None else constrain_policy(policy, rule)
         self.policy.prepare(self.view, 3, self.stream)
 
     def write(self) -> set[tuple[int, ...]]:
@@ -206,7 +206,7 @@ def test_a_few_chunks_do_not_decide_the_substitute_but_much_data_does() -> None:
 
 def test_a_lost_servers_chunks_go_to_its_substitute_also_if_an_intact_set_has_their_holders() -> None:
     view = cluster([3] * 8)
-    policy = placement_from({"kind": "copyset", "scatter_width": 10})
+    policy = create_placement_policy({"kind": "copyset", "scatter_width": 10})
     stream = Simulation(1).stream("test")
     policy.prepare(view, 3, stream)
     sets = [set(members) for members in policy.copysets.tolist()]  # type: ignore[attr-defined]

@@ -11,11 +11,11 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import Rankings, hash_pairs
-from feitian_sim.pangu.placement.policy import all_differ
-from feitian_sim.pangu.placement.spread import SpreadRule, under_rule
+from feitian_sim.pangu.placement.policy import mask_all_distinct
+from feitian_sim.pangu.placement.spread import SpreadRule, constrain_policy
 from feitian_sim.pangu.survey.measures import compute_moved_ratio
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import Loaded, build, load, load_text
@@ -31,9 +31,9 @@ FILLS = [[0.8, 0.5, 0.2], [0.4, 0.6, 0.5], [0.3, 0.3, 0.6], [0.5, 0.5, 0.5], [0.
 
 
 def prepared(view: ClusterView, width: int, rule: SpreadRule | None, seed: int = 1, **options: Any) -> PlacementPolicy:
-    policy = placement_from({"kind": "crush", "balancer": False, **options})
+    policy = create_placement_policy({"kind": "crush", "balancer": False, **options})
     policy = policy.for_stripes() if width > 3 else policy
-    policy = policy if rule is None else under_rule(policy, rule)
+    policy = policy if rule is None else constrain_policy(policy, rule)
     policy.prepare(view, width, Simulation(seed).stream("prepare"))
     return policy
 
@@ -80,7 +80,7 @@ def test_groups_keep_the_rule_on_distinct_disks(balancer: bool):
     view, rule = cluster([1, 2, 2, 3], disks=4), SpreadRule(rack=2, machine=2)
     disks = groups_of(prepared(view, 7, rule, groups=64, balancer=balancer), view)
     assert disks.min() >= 0
-    assert all_differ(disks).all()
+    assert mask_all_distinct(disks).all()
     assert rule.holds(view, disks // 4).all()
 
 
@@ -94,7 +94,7 @@ def test_the_balancer_evens_groups_to_within_five(absent: int):
     disks = groups_of(prepared(view, 3, None, balancer=True), view)
     weights = np.repeat(view.capacity_bytes * view.alive, 6)
     assert 4 < np.abs(np.bincount(disks.ravel()) - weights / weights.sum() * disks.size).max() <= 5
-    assert all_differ(view.rack[disks // 6]).all()
+    assert mask_all_distinct(view.rack[disks // 6]).all()
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.pangu.rebalance.rebalancer import keeps_rule
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
@@ -42,7 +42,7 @@ def count_spreads(racks: np.ndarray) -> set[tuple[int, ...]]:
 @pytest.mark.parametrize("setting", ["pangu.spread={rack: 2}", "pangu.spread={machine: 1}", "cluster.zones=2"])
 def test_a_stripe_spans_as_many_racks_as_a_spread_rule_allows(setting: str) -> None:
     layout = Design(load_text(TEN_RACKS, overrides=(setting,))).runs.layout
-    assert count_spreads(layout.view.rack[layout.servers()]) == {(1,) * 9}
+    assert count_spreads(layout.view.rack[layout.build_server_table()]) == {(1,) * 9}
 
 
 @pytest.mark.slow
@@ -71,7 +71,7 @@ def test_writes_and_repairs_divide_pieces_among_racks_as_in_hdfs(
 ) -> None:
     view = cluster(rack_sizes)
     stream = Stream(1)
-    policy = placement_from("hdfs").for_stripes() if is_code else placement_from("hdfs")
+    policy = create_placement_policy("hdfs").for_stripes() if is_code else create_placement_policy("hdfs")
     policy.prepare(view, width, stream)
     in_bulk = policy.place_many(view, 100, width, stream, np.ones(100, dtype=np.int64))
     one_by_one = np.array([policy.place(view, width, stream, writer=0) for _ in range(100)])
@@ -85,7 +85,7 @@ def test_writes_and_repairs_divide_pieces_among_racks_as_in_hdfs(
 
 def test_a_move_does_not_crowd_a_rack_while_a_stripe_spreads_to_new_racks() -> None:
     view = cluster([4] * 4)
-    policy = placement_from("hdfs").for_stripes()
+    policy = create_placement_policy("hdfs").for_stripes()
     on_old_racks = [0, 1, 4, 5, 8, 9]
     assert keeps_rule(policy, view, on_old_racks, [0, 1, 4, 5, 8, 12])
     assert not keeps_rule(policy, view, on_old_racks, [0, 1, 4, 5, 8, 2])
@@ -101,7 +101,7 @@ def run_and_list_stripes(model: str, *settings: str) -> np.ndarray:
     platform.run()
     context = platform.cell(PanguCell).masters.core.context
     stripes = context.stripes.table
-    return np.array([context.list_holders(stripes.members(stripe)[0]) for stripe in range(stripes.count)])
+    return np.array([context.list_holders(stripes.list_members(stripe)[0]) for stripe in range(stripes.count)])
 
 
 @pytest.mark.slow

@@ -86,11 +86,13 @@ def test_writes_reach_joined_servers_on_few_copysets(settings: list[str]) -> Non
     platform = build(_load("copyset", "pangu.dataset.bytes=1GB", writes, *settings))
     platform.simulate()
     if platform.batched is not None:
-        rows = platform.batched.layout.servers()
+        rows = platform.batched.layout.build_server_table()
     else:
         master = platform.cell(PanguCell).masters.core
         assert master is not None
-        rows = np.array([master.context.locations.servers(chunk) for chunk in range(master.context.state.chunks.count)])
+        rows = np.array(
+            [master.context.locations.list_servers(chunk) for chunk in range(master.context.state.chunks.count)]
+        )
     is_new = (rows >= _OLD).any(axis=1)
     assert set(rows[rows >= _OLD]) == set(range(_OLD, 56))
     assert _count_sets(rows[is_new]) <= 8

@@ -15,7 +15,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.survey.measures import Movement, usd_per_year
+from feitian_sim.pangu.survey.measures import Movement, estimate_usd_per_year
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import survey_of
 
@@ -132,7 +132,7 @@ def test_each_kind_has_its_own_price() -> None:
     ]
     costs = {"raw_tb_usd": 10, "life_years": 1, "kwh_usd": 0}
     cluster = ClusterConfig.model_validate({"racks": 3, "machines_per_rack": 1, "machines": kinds, "costs": costs})
-    assert usd_per_year(cluster) == pytest.approx(2 * (1000 + 80) + 20_000 + 100)
+    assert estimate_usd_per_year(cluster) == pytest.approx(2 * (1000 + 80) + 20_000 + 100)
 
 
 def test_each_kind_draws_its_own_power() -> None:

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import GIB, KIB, MIB, Simulation, Stream
-from feitian_sim.pangu.placement import POLICIES, PlacementImpossible, PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import POLICIES, PlacementImpossible, PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.copyset import CopysetPlacement
 from feitian_sim.testing import check_placement_policy
@@ -23,7 +23,7 @@ def stream(name: str = "x") -> Stream:
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 def test_every_policy_keeps_the_contract(kind: str):
-    check_placement_policy(placement_from(kind))
+    check_placement_policy(create_placement_policy(kind))
 
 
 class First(PlacementPolicy):
@@ -53,7 +53,7 @@ def test_the_contract_catches_bad_policies(policy: PlacementPolicy):
 
 
 def placed(kind: str, view: ClusterView, count: int = 30_000) -> np.ndarray:
-    policy = placement_from(kind)
+    policy = create_placement_policy(kind)
     policy.prepare(view, 3, stream("prepare"))
     return policy.place_many(view, count, 3, stream(), np.full(count, KIB, dtype=np.int64))
 
@@ -70,7 +70,7 @@ def test_p10_placement_by_rack_then_disk_utilisation():
     view = cluster([10] * 10)
     view.used_bytes[:] = GIB // 2
     view.used_bytes[:50] = GIB // 4
-    policy, draws = placement_from("pangu"), stream()
+    policy, draws = create_placement_policy("pangu"), stream()
     chosen = np.array([policy.place(view, 3, draws, size_bytes=MIB) for _ in range(1000)])
     assert all(policy.satisfied(view, row) for row in chosen.tolist())
     # Of four draws one at least is among the emptier half in 15 cases of 16.
@@ -104,7 +104,7 @@ def test_hdfs_uses_two_racks_and_the_writers_machine():
     view = cluster([10] * 10)
     rows = placed("hdfs", view)
     assert {len(np.unique(view.rack[row])) for row in rows[:2000]} == {2}
-    assert placement_from("hdfs").place(view, 3, stream(), writer=7)[0] == 7
+    assert create_placement_policy("hdfs").place(view, 3, stream(), writer=7)[0] == 7
 
 
 def test_copysets_are_as_many_as_the_scatter_width_needs():
@@ -142,7 +142,7 @@ def test_very_uneven_racks_are_placed_as_one_by_one(kind: str):
 def test_one_rack_is_enough_for_hdfs():
     view = cluster([5])
     assert len(placed("hdfs", view, 100)) == 100
-    assert len(placement_from("hdfs").place(view, 3, stream())) == 3
+    assert len(create_placement_policy("hdfs").place(view, 3, stream())) == 3
 
 
 @pytest.mark.slow
@@ -150,7 +150,7 @@ def test_many_chunks_go_where_the_room_is():
     view = cluster([10] * 10)
     view.used_bytes[:50] = 900 * MIB
     sizes = np.full(10_000, MIB, dtype=np.int64)
-    rows = placement_from("pangu").place_many(view, 10_000, 3, stream(), sizes)
+    rows = create_placement_policy("pangu").place_many(view, 10_000, 3, stream(), sizes)
     after = view.used_bytes + np.bincount(rows.ravel(), minlength=100) * MIB
     # What was emptier by 900 MiB takes all, evenly: 30,000 MiB on 50 servers.
     assert (after[50:] > 500 * MIB).all()
@@ -162,7 +162,7 @@ def test_many_chunks_go_where_the_room_is():
 def test_a_dataset_that_does_not_fit_is_rejected_and_leaves_the_view():
     view = cluster([2] * 3)
     for kind in POLICIES:
-        policy = placement_from(kind)
+        policy = create_placement_policy(kind)
         policy.prepare(view, 3, stream("prepare"))
         with pytest.raises(PlacementImpossible):
             policy.place_many(view, 3000, 3, stream(), np.full(3000, MIB, dtype=np.int64))
@@ -171,7 +171,7 @@ def test_a_dataset_that_does_not_fit_is_rejected_and_leaves_the_view():
 
 def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_rejected():
     view = cluster([3, 3])
-    policy = placement_from("rack-spread")
+    policy = create_placement_policy("rack-spread")
     with pytest.raises(PlacementImpossible, match="racks"):
         policy.place(view, 3, stream())
     (target,) = policy.place(view, 1, stream(), existing=(0, 3))
@@ -181,4 +181,4 @@ def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_rejected():
 
 def test_an_unknown_policy_names_the_nearest():
     with pytest.raises(ValueError, match="did you mean 'rack-spread'"):
-        placement_from("rack-spred")
+        create_placement_policy("rack-spred")

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.in_turn import place_in_turn
 
@@ -27,7 +27,7 @@ def make_view(rack_sizes: list[int], racks_per_domain: int = 1) -> ClusterView:
     [("pangu", 1, 484_288), ("pangu", 4, 50_000), *((kind, 1, 50_000) for kind in POLICIES)],
 )
 def test_a_small_cluster_is_filled_in_few_steps(kind: str, racks_per_domain: int, stripes: int) -> None:
-    view, policy = make_view([1] * 10, racks_per_domain), placement_from(kind)
+    view, policy = make_view([1] * 10, racks_per_domain), create_placement_policy(kind)
     policy.prepare(view, 6, Stream(1))
     # Each block, and each chunk that is placed alone, lists the candidates again.
     with patch.object(ClusterView, "candidates", autospec=True, side_effect=ClusterView.candidates) as candidates:
@@ -37,7 +37,9 @@ def test_a_small_cluster_is_filled_in_few_steps(kind: str, racks_per_domain: int
 
 def test_a_stripe_shares_power_domains_only_after_it_has_used_all() -> None:
     view = make_view([3, 1, 2, 2, 1, 3, 2], racks_per_domain=3)
-    rows = place_in_turn(placement_from("pangu"), view, 6, Stream(1), np.full(300, 1), 4, domain=view.power_domain)
+    rows = place_in_turn(
+        create_placement_policy("pangu"), view, 6, Stream(1), np.full(300, 1), 4, domain=view.power_domain
+    )
     assert {len(set(row)) for row in view.rack[rows]} == {6}
     assert {len(set(row)) for row in view.power_domain[rows[:, :3]]} == {3}
     assert len(np.unique(rows)) == view.count
@@ -47,7 +49,7 @@ def test_a_stripe_shares_power_domains_only_after_it_has_used_all() -> None:
 @pytest.mark.parametrize("placed", [1, 2, 3])
 @pytest.mark.parametrize("is_code", [False, True])
 def test_hdfs_draws_the_same_servers_in_bulk_as_one_by_one(rack_sizes: list[int], placed: int, is_code: bool) -> None:
-    view, policy, stream = make_view(rack_sizes), placement_from("hdfs"), Stream(1)
+    view, policy, stream = make_view(rack_sizes), create_placement_policy("hdfs"), Stream(1)
     policy = policy.for_stripes() if is_code else policy
     chosen = np.array([Stream(row).permutation(6)[:placed] for row in range(100)])
     expected = [policy.next_server(view, row, stream, None, (), 0, False) for row in chosen.tolist()]

@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.kernel import KIB, MIB, Simulation, Stream
 from feitian_sim.kernel.jit.compiled import set_compile_mode
-from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cell import CellPlacement
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush import CrushPlacement
@@ -31,7 +31,7 @@ def stream(name: str = "x") -> Stream:
 
 
 def prepared(kind: str | dict[str, Any] | PlacementPolicy, view: ClusterView, replicas: int = 3) -> PlacementPolicy:
-    policy = placement_from(kind)
+    policy = create_placement_policy(kind)
     policy.prepare(view, replicas, stream("prepare"))
     return policy
 
@@ -365,7 +365,7 @@ def test_a_repair_stays_in_the_cell_while_it_has_room():
 @pytest.mark.parametrize("kind", ["tiered", "node-group", "crush", "rendezvous", "cell"])
 def test_what_is_fixed_beforehand_must_be(kind: str):
     with pytest.raises(RuntimeError, match="prepare must be called"):
-        placed(placement_from(kind), cluster([3] * 3), 1)
+        placed(create_placement_policy(kind), cluster([3] * 3), 1)
 
 
 def test_a_subclass_with_its_own_rule_does_not_inherit_the_bulk_method():

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.columns import constant, count_values, sum_by_group
+from feitian_sim.pangu.columns import count_values, create_constant, sum_by_group
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.disks import boundaries, disks_by_rank, position
+from feitian_sim.pangu.placement.disks import assign_disks_by_rank, compute_boundaries, compute_position
 from feitian_sim.pangu.placement.in_turn import _derive_uniforms, place_in_turn
 from feitian_sim.pangu.placement.pangu import PanguPlacement
 
@@ -27,15 +27,15 @@ def cluster() -> ClusterView:
 def test_equal_disks_are_those_of_each_replicas_position(server: int, disks: int) -> None:
     capacities = [4 * 10**12] * disks
     for ranks in (np.arange(5000), np.random.default_rng(1).integers(0, 900, 3000)):
-        plain = np.searchsorted(boundaries(capacities), position(server, ranks, disks), side="right")
-        assert disks_by_rank(server, ranks, capacities).tolist() == plain.tolist()
+        plain = np.searchsorted(compute_boundaries(capacities), compute_position(server, ranks, disks), side="right")
+        assert assign_disks_by_rank(server, ranks, capacities).tolist() == plain.tolist()
 
 
 def test_columns_are_counted_and_summed() -> None:
     assert count_values(np.tile([[0, 2], [2, 3]], (50_000, 1)), 5).tolist() == [50_000, 0, 100_000, 50_000, 0]
     groups = np.array([2, 0, 2])
     assert sum_by_group(np.array([5, 6, 7]), groups, 4) == [6, 0, 12, 0]
-    assert sum_by_group(constant(100, 3, np.int8), groups, 4) == [100, 0, 200, 0]
+    assert sum_by_group(create_constant(100, 3, np.int8), groups, 4) == [100, 0, 200, 0]
 
 
 @pytest.mark.slow

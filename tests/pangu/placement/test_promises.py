@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.survey import make_layout
 from feitian_sim.testing.placement import cluster
@@ -91,7 +91,7 @@ def find_broken_promises(kind: str, shape: Shape, redundancy: str, seed: int) ->
     )
     promise = read_promises()[kind][scheme.is_code]
     try:
-        policy = with_spread(placement_from(kind), config, view, scheme)
+        policy = with_spread(create_placement_policy(kind), config, view, scheme)
         layout, _ = make_layout(Simulation(seed=seed), view, policy, config)
     except ScenarioError as error:
         is_documented = promise == "One" and len(shape.rack_sizes) < scheme.width

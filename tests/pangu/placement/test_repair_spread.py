@@ -16,7 +16,7 @@ from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.master.legal_targets import find_best_targets
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
-from feitian_sim.pangu.placement import POLICIES, PlacementPolicy, placement_from
+from feitian_sim.pangu.placement import POLICIES, PlacementPolicy, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import SpreadRule, with_spread
 from feitian_sim.testing.placement import cluster
@@ -101,7 +101,9 @@ def test_every_policy_repairs_on_a_legal_server(name: str, choose: Callable[...,
     for kind in case.kinds:
         view = cluster([2] * case.racks, case.racks_per_power_domain, case.racks_per_zone)
         stream = Simulation(seed=1).stream("repair")
-        policy = with_spread(placement_from({"kind": kind, **OPTIONS.get(kind, {})}), config, view, config.scheme)
+        policy = with_spread(
+            create_placement_policy({"kind": kind, **OPTIONS.get(kind, {})}), config, view, config.scheme
+        )
         policy.prepare(view, 3, stream)
         view.alive[list(case.dead)] = False
         targets = choose(policy, view, case.holders, stream)

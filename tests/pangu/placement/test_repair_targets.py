@@ -40,7 +40,7 @@ def count_received(model: str, *settings: str, folder: Path = Path()) -> np.ndar
     """Return the repairs that each server has received."""
     loaded = load_text(MACHINE_LOSS, folder, overrides=(f"pangu.model={model}", *settings))
     if model == "explicit":
-        names = build(loaded).run().tables.column("pangu.repair", "target")
+        names = build(loaded).run().tables.read_column("pangu.repair", "target")
         return np.bincount([4 * int(name[1]) + int(name[-1]) for name in names], minlength=32)
     runs = BatchedRuns(loaded)
     disks = runs.simulate(0, keep_table=True).disks

@@ -72,7 +72,7 @@ def test_a_code_on_three_hosts_survives_any_two_disks_of_a_stripe():
         (stripe,) = groups(harness)
         for machine, disk in (stripe[piece] for piece in pair):
             machine.disks[disk].fail("a test")
-        assert harness.cell.truth.survival().lost == 0
+        assert harness.cell.truth.measure_survival().lost == 0
         # Two of the disks may hold the logs of two of the three masters, which then have no majority.
         if sum(master.disk.failed for master in harness.cell.masters.servers) < 2:
             read_all(harness, "r0/m0")

@@ -9,10 +9,16 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.placement import POLICIES, PlacementImpossible, PlacementPolicy, free_servers, placement_from
-from feitian_sim.pangu.placement.disks import disks_by_rank
+from feitian_sim.pangu.placement import (
+    POLICIES,
+    PlacementImpossible,
+    PlacementPolicy,
+    create_placement_policy,
+    free_servers,
+)
+from feitian_sim.pangu.placement.disks import assign_disks_by_rank
 from feitian_sim.pangu.placement.rule import LEVELS
-from feitian_sim.pangu.placement.spread import SpreadRule, rule_for, under_rule
+from feitian_sim.pangu.placement.spread import SpreadRule, choose_spread_rule, constrain_policy
 from feitian_sim.pangu.rebalance.lazy import EmptierFirst
 from feitian_sim.pangu.rebalance.rebalancer import keeps_rule
 from feitian_sim.pangu.redundancy import Replication
@@ -32,7 +38,7 @@ def draws(seed=1):
 
 
 def prepared(policy, rule, view, width):
-    policy = under_rule(placement_from(policy), rule, is_code=True)
+    policy = constrain_policy(create_placement_policy(policy), rule, is_code=True)
     policy.prepare(view, width, draws())
     return policy
 
@@ -141,33 +147,35 @@ def test_policies_keep_their_character():
 )
 def test_the_rule_in_effect(racks, per_zone, keys, expected):
     config = PanguConfig(**keys)
-    rule = rule_for(placement_from(config.placement), config, cluster(racks, 1, per_zone, disks=6), config.scheme)
+    rule = choose_spread_rule(
+        create_placement_policy(config.placement), config, cluster(racks, 1, per_zone, disks=6), config.scheme
+    )
     assert (rule and str(rule)) == expected
 
 
 def test_new_replicas_of_a_coded_cell_get_the_rule_in_proportion_and_are_written_while_a_zone_is_down():
     config, view = PanguConfig(redundancy="rs-6-3", spread={"zone": 3, "machine": 2}), cluster([2] * 3, 1, 1, disks=4)
-    rule = rule_for(placement_from("pangu"), config, view, Replication(3))
+    rule = choose_spread_rule(create_placement_policy("pangu"), config, view, Replication(3))
     assert rule.limits == {"zone": 1, "machine": 1}
     view.alive[:2] = False
-    servers = under_rule(placement_from("pangu"), rule).place(view, 3, draws())
+    servers = constrain_policy(create_placement_policy("pangu"), rule).place(view, 3, draws())
     assert sorted(Counter(view.zone[list(servers)].tolist()).values()) == [1, 2]
 
 
 def test_rebalancers_keep_the_rule():
     view = cluster([2] * 6, racks_per_zone=2)
     view.used_bytes[4:] = view.capacity_bytes[4:] // 2
-    lazy = EmptierFirst.over(prepared("pangu", SpreadRule(zone=1), view, 3), 0.05)
+    lazy = EmptierFirst.wrap(prepared("pangu", SpreadRule(zone=1), view, 3), 0.05)
     assert sorted(view.zone[list(lazy.place(view, 3, draws()))]) == [0, 1, 2]
     assert keeps_rule(lazy, view, [0, 2, 4], [0, 2, 5])
     assert not keeps_rule(lazy, view, [0, 1, 4], [0, 1, 2])
 
 
 def test_pieces_on_one_server_get_distinct_disks_and_every_pair_of_disks_is_used():
-    disks = disks_by_rank(3, np.arange(6000), [4] * 6, np.arange(6000) // 2).reshape(-1, 2)
+    disks = assign_disks_by_rank(3, np.arange(6000), [4] * 6, np.arange(6000) // 2).reshape(-1, 2)
     assert {tuple(sorted(pair)) for pair in disks.tolist()} == set(combinations(range(6), 2))
     assert np.bincount(disks.ravel()) == pytest.approx(1000, rel=0.1)
-    uneven = disks_by_rank(0, np.arange(300), [1000, 1000, 1], np.arange(300) % 100).reshape(3, -1)
+    uneven = assign_disks_by_rank(0, np.arange(300), [1000, 1000, 1], np.arange(300) % 100).reshape(3, -1)
     assert (np.sort(uneven, axis=0).T == [0, 1, 2]).all()
 
 

@@ -7,8 +7,8 @@ from itertools import pairwise
 import numpy as np
 import pytest
 
-from feitian_sim.pangu.placement import placement_from
-from feitian_sim.pangu.rebalance import REBALANCERS, Move, Rebalancer, Situation, rebalancer_from
+from feitian_sim.pangu.placement import create_placement_policy
+from feitian_sim.pangu.rebalance import REBALANCERS, Move, Rebalancer, Situation, create_rebalancer
 from feitian_sim.testing import check_placement_policy, check_rebalancer
 from feitian_sim.testing.placement import cluster
 from feitian_sim.testing.rebalance import ModelCluster
@@ -19,7 +19,7 @@ OLD = [server for server in range(30) if server % 6 != 5]
 
 def grown(chunks: int = 500) -> ModelCluster:
     """Five racks of five servers, 60 % full, with an empty sixth in each."""
-    return ModelCluster.filled(cluster([6] * 5), chunks, placement_from("pangu"), on=OLD)
+    return ModelCluster.filled(cluster([6] * 5), chunks, create_placement_policy("pangu"), on=OLD)
 
 
 def optimum_bytes(paper: ModelCluster) -> float:
@@ -30,7 +30,7 @@ def optimum_bytes(paper: ModelCluster) -> float:
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", REBALANCERS)
 def test_p6_every_rebalancer_keeps_the_contract(kind: str):
-    check_rebalancer(rebalancer_from(kind))
+    check_rebalancer(create_rebalancer(kind))
 
 
 class Careless(Rebalancer):
@@ -74,7 +74,7 @@ def test_the_contract_catches_bad_rebalancers(bad: Rebalancer):
 def test_p6_threshold_ends_within_its_band_and_moves_no_more_than_perfect_balance_would(threshold: float):
     paper = grown()
     optimum = optimum_bytes(paper)
-    paper.settle(rebalancer_from({"kind": "threshold", "threshold": threshold}))
+    paper.settle(create_rebalancer({"kind": "threshold", "threshold": threshold}))
     assert paper.worst() <= threshold
     # What lay outside the band must move, and nobody is taken beyond the mean.
     mean_bytes = float(paper.view.used_bytes.mean())
@@ -88,7 +88,7 @@ def test_p6_threshold_empties_the_fullest_first():
     for chunk, servers in enumerate(paper.holders[:150]):
         if heavy not in servers and all(paper.view.rack[server] != paper.view.rack[heavy] for server in servers[1:]):
             paper.execute([Move(chunk, servers[0], heavy, int(paper.lengths[chunk]))])
-    moves = rebalancer_from({"kind": "threshold", "threshold": 0.05}).plan(paper.situation())
+    moves = create_rebalancer({"kind": "threshold", "threshold": 0.05}).plan(paper.situation())
     fullest = int(np.argmax(paper.view.used_ratio()))
     assert fullest == heavy
     assert moves[0].source == heavy
@@ -97,7 +97,7 @@ def test_p6_threshold_empties_the_fullest_first():
 def test_p6_greedy_never_widens_and_ends_nearest_to_optimum():
     paper = grown()
     optimum, worst = optimum_bytes(paper), [paper.worst()]
-    greedy = rebalancer_from({"kind": "greedy", "max_deviation": 0.01})
+    greedy = create_rebalancer({"kind": "greedy", "max_deviation": 0.01})
     # Move by move, not only round by round.
     while moves := greedy.plan(paper.situation()):
         for move in moves:
@@ -110,7 +110,7 @@ def test_p6_greedy_never_widens_and_ends_nearest_to_optimum():
 
 def test_p6_greedy_waits_while_anything_is_degraded_and_keeps_little_on_the_move():
     paper = grown()
-    greedy = rebalancer_from("greedy")
+    greedy = create_rebalancer("greedy")
     assert greedy.plan(paper.situation(degraded=1)) == []
     moves = greedy.plan(paper.situation())
     total = int(paper.view.used_bytes.sum())
@@ -121,7 +121,7 @@ def test_p6_greedy_waits_while_anything_is_degraded_and_keeps_little_on_the_move
 def test_p6_two_choices_leaves_nobody_above_its_band():
     paper = grown()
     optimum = optimum_bytes(paper)
-    paper.settle(rebalancer_from({"kind": "two-choices", "threshold": 0.05}))
+    paper.settle(create_rebalancer({"kind": "two-choices", "threshold": 0.05}))
     mean = paper.view.used_bytes.sum() / paper.view.capacity_bytes.sum()
     assert paper.ratios().max() <= mean + 0.05
     assert paper.moved_bytes <= 1.5 * optimum
@@ -130,13 +130,13 @@ def test_p6_two_choices_leaves_nobody_above_its_band():
 def test_p6_none_and_lazy_move_nothing():
     for kind in ("none", "lazy"):
         paper = grown()
-        assert paper.settle(rebalancer_from(kind)) == 0
-        assert not rebalancer_from(kind).active
+        assert paper.settle(create_rebalancer(kind)) == 0
+        assert not create_rebalancer(kind).active
 
 
 def test_p6_lazy_sends_what_is_written_or_repaired_to_the_new_servers():
     paper = grown()
-    policy = rebalancer_from("lazy").placement(placement_from("pangu"))
+    policy = create_rebalancer("lazy").placement(create_placement_policy("pangu"))
     stream = paper.situation().stream
     for chunk in range(100):
         servers = policy.place(paper.view, 3, stream, size_bytes=1)
@@ -145,7 +145,7 @@ def test_p6_lazy_sends_what_is_written_or_repaired_to_the_new_servers():
         (target,) = policy.place(paper.view, 1, stream, existing=paper.holders[chunk][:2], size_bytes=1)
         assert target in NEW
     # As full as the others, they are servers like any other.
-    paper.settle(rebalancer_from({"kind": "greedy", "max_deviation": 0.01}))
+    paper.settle(create_rebalancer({"kind": "greedy", "max_deviation": 0.01}))
     chosen = {server for _ in range(200) for server in policy.place(paper.view, 3, stream, size_bytes=1)}
     assert len(chosen) == 30
 
@@ -153,9 +153,9 @@ def test_p6_lazy_sends_what_is_written_or_repaired_to_the_new_servers():
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["pangu", "copyset"])
 def test_p6_lazy_keeps_the_contract_of_the_policy_below(kind: str):
-    check_placement_policy(rebalancer_from("lazy").placement(placement_from(kind)))
+    check_placement_policy(create_rebalancer("lazy").placement(create_placement_policy(kind)))
 
 
 def test_p6_an_unknown_rebalancer_is_rejected_with_the_nearest():
     with pytest.raises(ValueError, match=r"no rebalancer is called 'treshold'.*did you mean 'threshold'"):
-        rebalancer_from("treshold")
+        create_rebalancer("treshold")

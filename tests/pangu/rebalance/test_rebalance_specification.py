@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
-from feitian_sim.pangu.placement import placement_from
-from feitian_sim.pangu.rebalance import Move, rebalancer_from
+from feitian_sim.pangu.placement import create_placement_policy
+from feitian_sim.pangu.rebalance import Move, create_rebalancer
 from feitian_sim.testing.placement import cluster
 from feitian_sim.testing.rebalance import ModelCluster
 
@@ -26,7 +26,7 @@ def draw_cluster(draw: Random) -> ModelCluster:
     for server, rack in enumerate(view.rack.tolist()):
         racks.setdefault(rack, []).append(server)
     holders = [[draw.choice(rack) for rack in draw.sample(list(racks.values()), 3)] for _ in range(draw.randint(4, 14))]
-    model = ModelCluster(view, holders, placement_from("rack-spread"))
+    model = ModelCluster(view, holders, create_placement_policy("rack-spread"))
     view.used_bytes[:] = 0
     for chunk, servers in enumerate(holders):
         model.lengths[chunk] = draw.randint(10**5, 10**6)
@@ -69,7 +69,7 @@ def is_useful(kind: str, model: ModelCluster, move: Move, mean: float, outliers:
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", OPTIONS)
 def test_each_move_is_legal_and_useful_and_none_is_left_at_the_end(kind: str):
-    rebalancer = rebalancer_from({"kind": kind, **OPTIONS[kind]})
+    rebalancer = create_rebalancer({"kind": kind, **OPTIONS[kind]})
     moved = 0
     for seed in range(400):
         model = draw_cluster(Random(seed))

@@ -61,7 +61,7 @@ def find_message(result, code: str) -> str:
 
 
 def count_lost(result) -> int:
-    return int(result.tables.column("pangu.replicas_lost", "replicas").sum())
+    return int(result.tables.read_column("pangu.replicas_lost", "replicas").sum())
 
 
 @pytest.mark.slow
@@ -111,10 +111,10 @@ def test_a_blocked_drain_continues_when_a_rack_joins(model: str):
     result = run(
         model, "cluster.racks=4", "duration=5m", f"operations=[{{kind: machine-drain, at: 10s, target: {RACK}}}, {joins}]"
     )
-    drained_s = result.tables.column("pangu.drained", "time_s")
+    drained_s = result.tables.read_column("pangu.drained", "time_s")
     assert len(drained_s) == 3
     assert drained_s.min() > 120
-    assert NO_DISK in result.tables.column("pangu.drain_blocked", "reason")[0]
+    assert NO_DISK in result.tables.read_column("pangu.drain_blocked", "reason")[0]
 
 
 @pytest.mark.slow
@@ -189,7 +189,7 @@ def test_the_invariants_accept_only_the_pieces_that_are_blocked(rule: tuple[str,
     invariant = PiecesComeBack(config) if rule else ReplicasComeBack(config)
     status = max(statuses, key=lambda status: status.blocked)
     assert status.blocked == (2 if rule else 1)
-    check = invariant.subscriptions()[status.kind]
+    check = invariant.build_subscriptions()[status.kind]
     check(MINUTE, status)
     with pytest.raises(InvariantViolated):
         check(MINUTE, replace(status, blocked=status.blocked - 1))

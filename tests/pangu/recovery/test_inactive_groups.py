@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.pangu.metrics.core import latency_s
+from feitian_sim.pangu.metrics.core import measure_latency_s
 from feitian_sim.scenario import build, load, load_text
 
 MODELS = ("explicit", "batched")
@@ -145,7 +145,7 @@ def test_a_read_does_not_wait_for_two_silent_servers_in_a_row(redundancy: str, o
     """Ceph marks all of them down within 20 to 26 s."""
     tables = build(load_text(THREE_SILENT, overrides=[f"pangu.redundancy={redundancy}"])).run().tables
     for op in ops:
-        assert 20 <= latency_s(op, tables).longest() <= 26, op
+        assert 20 <= measure_latency_s(op, tables).compute_max() <= 26, op
 
 
 @pytest.mark.slow
@@ -154,7 +154,7 @@ def test_a_block_read_does_not_return_the_data_of_the_last_replica():
     load = "load=[{kind: online, mix: {read: 1}, clients: 30, processes: 30, file_size: 64KiB, think: 1s}]"
     settings = [load, "faults[0].at=8s", "pangu.dataset=null", "pangu.block_file.slow_after=2s"]
     result = build(load_text(SCENARIO, overrides=settings)).run()
-    reads = result.tables.settled("pangu.operation", op="block-read")
+    reads = result.tables.select_after_warmup("pangu.operation", op="block-read")
     waiting = 30 - len(set(reads["client"][reads["time_s"] > 27].tolist()))
     assert waiting == result.metrics["pangu.chunks_unavailable_max_count"] == pytest.approx(0.3 * 30, abs=6)
     assert result.metrics["pangu.block_read_latency_s.max"] > 20

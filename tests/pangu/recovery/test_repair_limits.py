@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import detection_bottleneck
+from feitian_sim.experiments.bottleneck import find_detection_bottleneck
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.paths import TEST_DATA
@@ -98,12 +98,12 @@ def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(rep
         "pangu.risk_limit_detection_ratio": 0.05,
         f"pangu.repair_limit_{repair_limit}_ratio": 1.0,
     }
-    assert (detection_bottleneck(values, without_majority_s=300.0) is not None) == is_named
+    assert (find_detection_bottleneck(values, without_majority_s=300.0) is not None) == is_named
 
 
 def test_detection_has_the_share_that_the_timeline_shows() -> None:
     values = {"pangu.time_at_risk_s": 1e3, "pangu.risk_limit_detection_ratio": 0.57, "pangu.risk_limit_scan_ratio": 0.24}
-    found = detection_bottleneck(values, without_majority_s=0.0)
+    found = find_detection_bottleneck(values, without_majority_s=0.0)
     assert found.share == pytest.approx(0.81)
     assert (found.key, *found.other_keys) == ("pangu.heartbeat.timeout", "pangu.heartbeat.scan")
 

@@ -13,7 +13,7 @@ import feitian_sim
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import MIB, ScenarioError
 from feitian_sim.pangu.recovery.repair_plan import TARGET, DirectRepair, PieceRepair, RepairPlan
-from feitian_sim.pangu.redundancy import ErasureCode, redundancy_from
+from feitian_sim.pangu.redundancy import ErasureCode, parse_redundancy
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario import load
 from feitian_sim.scenario.load import with_settings
@@ -56,10 +56,10 @@ class Azure(ErasureCode):
     """The built-in lrc-6-2-2, through the two methods that a user writes."""
 
     def reads(self, piece: int, missing: int, order: Any = None) -> Any:
-        return redundancy_from("lrc-6-2-2").reads(piece, missing, order)
+        return parse_redundancy("lrc-6-2-2").reads(piece, missing, order)
 
     def covered(self, parity: int) -> Any:
-        return redundancy_from("lrc-6-2-2").covered(parity)
+        return parse_redundancy("lrc-6-2-2").covered(parity)
 
 
 @pytest.fixture
@@ -170,12 +170,12 @@ def test_clay_reads_k_whole_pieces_while_two_are_missing(run):
 
 
 def test_what_a_code_survives_is_derived_from_its_reads():
-    own, built_in, masks = Azure(6, 4), redundancy_from("lrc-6-2-2"), np.arange(1 << 10)
-    assert own.margins(masks).tolist() == built_in.margins(masks).tolist()
+    own, built_in, masks = Azure(6, 4), parse_redundancy("lrc-6-2-2"), np.arange(1 << 10)
+    assert own.compute_margins(masks).tolist() == built_in.compute_margins(masks).tolist()
     assert own.count_lost(masks).tolist() == built_in.count_lost(masks).tolist()
     for losses in range(1, 11):
-        assert (own.fatal_sets(losses), own.losing_sets(losses)) == (
-            built_in.fatal_sets(losses),
+        assert (own.count_fatal_sets(losses), own.losing_sets(losses)) == (
+            built_in.count_fatal_sets(losses),
             built_in.losing_sets(losses),
         )
 
@@ -222,7 +222,7 @@ def test_the_batched_model_rejects_them_before_it_starts(path, what, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "code", [redundancy_from("rs-6-3"), redundancy_from("lrc-6-2-2"), Azure(6, 4), Clay(4, 3)], ids=str
+    "code", [parse_redundancy("rs-6-3"), parse_redundancy("lrc-6-2-2"), Azure(6, 4), Clay(4, 3)], ids=str
 )
 def test_codes_keep_the_contract(code):
     check_erasure_code(code)

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from pyeclib.ec_iface import ECDriver, ECDriverError
 
-from feitian_sim.pangu.redundancy import LocalReconstruction, mask_of, redundancy_from
+from feitian_sim.pangu.redundancy import LocalReconstruction, mask_of, parse_redundancy
 
 CODES = ["rs-4-2", "rs-6-3", "rs-10-4", "lrc-4-2-1", "lrc-6-2-2", "lrc-12-2-2"]
 
@@ -17,7 +17,7 @@ class RealStripe:
     """Random bytes, coded by the library; pieces are in our order."""
 
     def __init__(self, name: str) -> None:
-        self.code = code = redundancy_from(name)
+        self.code = code = parse_redundancy(name)
         k, parities = code.data_count, code.width - code.data_count
         self.index = list(range(code.width))
         if isinstance(code, LocalReconstruction):

@@ -8,21 +8,21 @@ import numpy as np
 import pytest
 
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.redundancy import mask_of, redundancy_from
+from feitian_sim.pangu.redundancy import mask_of, parse_redundancy
 
 SMALL = ["replicas-1", "replicas-3", "rs-4-2", "rs-6-3", "lrc-6-2-2", "lrc-4-2-3", "lrc-6-3-1", "lrc-4-1-2"]
 
 
 @pytest.mark.parametrize("name", SMALL)
 def test_margin_is_one_less_than_the_fewest_further_losses_that_are_fatal(name: str) -> None:
-    scheme = redundancy_from(name)
+    scheme = parse_redundancy(name)
     masks = np.arange(1 << scheme.width)
-    fatal = masks[scheme.fatal(masks)]
+    fatal = masks[scheme.mask_fatal(masks)]
     expected = [int(np.bitwise_count(fatal & ~mask).min()) - 1 for mask in masks]
-    assert scheme.margins(masks.astype(np.uint16)).tolist() == expected
-    assert [scheme.margin(mask) for mask in masks.tolist()] == expected
+    assert scheme.compute_margins(masks.astype(np.uint16)).tolist() == expected
+    assert [scheme.compute_margin(mask) for mask in masks.tolist()] == expected
     by_size = np.bincount(np.bitwise_count(fatal), minlength=scheme.width + 1)
-    assert [scheme.fatal_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
+    assert [scheme.count_fatal_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
     lost = np.array(
         [
             [mask >> piece & 1 and scheme.reads(piece, mask) is None for piece in range(scheme.data_count)]
@@ -36,7 +36,7 @@ def test_margin_is_one_less_than_the_fewest_further_losses_that_are_fatal(name: 
 
 @pytest.mark.parametrize("name", SMALL)
 def test_a_repair_reads_pieces_that_are_there_and_as_many_as_are_counted(name: str) -> None:
-    scheme = redundancy_from(name)
+    scheme = parse_redundancy(name)
     masks = np.arange(1 << scheme.width)
     for piece in range(scheme.width):
         counts = scheme.read_counts(np.full(len(masks), piece), masks).tolist()
@@ -49,11 +49,11 @@ def test_a_repair_reads_pieces_that_are_there_and_as_many_as_are_counted(name: s
 def test_lrc_has_the_published_properties() -> None:
     """Huang et al., ATC 2012, sec. 2: any three losses and 86 % of four are decoded; a repair reads half of k."""
     for name, local in (("lrc-6-2-2", 3), ("lrc-12-2-2", 6)):
-        scheme = redundancy_from(name)
+        scheme = parse_redundancy(name)
         assert scheme.fewest_fatal == 4
-        assert round(1 - scheme.fatal_sets(4) / comb(scheme.width, 4), 2) == 0.86
+        assert round(1 - scheme.count_fatal_sets(4) / comb(scheme.width, 4), 2) == 0.86
         assert len(scheme.reads(0, 0) or ()) == local
-    assert redundancy_from("lrc-12-2-2").data_share_ratio == 0.75
+    assert parse_redundancy("lrc-12-2-2").data_share_ratio == 0.75
 
 
 @pytest.mark.parametrize(

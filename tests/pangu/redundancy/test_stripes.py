@@ -23,7 +23,7 @@ def coded(code: str = "rs-4-2", chunks: int = 48, racks: int = 8, **pangu: Any) 
 
 
 def members(harness: CellHarness, stripe: int) -> list[int]:
-    return [chunk for chunk in harness.core.context.stripes.table.members(stripe) if chunk >= 0]
+    return [chunk for chunk in harness.core.context.stripes.table.list_members(stripe) if chunk >= 0]
 
 
 def destroy(harness: CellHarness, chunks: list[int]) -> None:
@@ -44,7 +44,7 @@ def assert_whole(harness: CellHarness, *, racks_differ: bool = True) -> None:
             [holder for holder in harness.holders(chunk) if harness.machine(holder).up]
             for chunk in members(harness, stripe)
         ]
-        assert holders == [list(context.locations.servers(chunk)) for chunk in members(harness, stripe)]
+        assert holders == [list(context.locations.list_servers(chunk)) for chunk in members(harness, stripe)]
         assert len({harness.machine(server).rack if racks_differ else server for (server,) in holders}) == len(holders)
 
 
@@ -54,7 +54,7 @@ def assert_whole(harness: CellHarness, *, racks_differ: bool = True) -> None:
 def test_a_dataset_takes_the_space_of_its_code_and_a_short_stripe_has_all_parities():
     harness = coded("rs-6-3", chunks=20, racks=10)
     assert stored_bytes(harness) == (20 + 4 * 3) * CHUNK
-    assert harness.cell.truth.survival().chunks == 20
+    assert harness.cell.truth.measure_survival().chunks == 20
     assert_whole(harness)
     destroy(harness, members(harness, 3)[:3])
     harness.run(600)
@@ -127,10 +127,10 @@ def test_lazy_repair_waits_for_a_second_loss_and_then_restores_both():
 def test_chunks_are_lost_exactly_where_the_code_cannot_decode_them(code: str, pieces: list[int], lost: list[int]):
     harness = coded(code, chunks=int(code.split("-")[1]), racks=12)
     destroy(harness, pieces)
-    assert harness.cell.truth.survival().lost == len(lost)
+    assert harness.cell.truth.measure_survival().lost == len(lost)
     harness.run(600)
     assert sorted(row["chunk"] for row in harness.table("pangu.chunk_lost")) == lost
-    assert harness.cell.truth.survival().lost == len(lost)
+    assert harness.cell.truth.measure_survival().lost == len(lost)
     assert [chunk for chunk in members(harness, 0)[:4] if not harness.holders(chunk)] == lost
 
 
@@ -144,7 +144,7 @@ def test_chunks_on_silent_servers_are_unavailable_and_not_lost():
     assert sorted(row["chunk"] for row in harness.table("pangu.chunk_unavailable")) == [0, 1]
     harness.cell.risk.evaluate()
     assert harness.table("pangu.unserved")[-1]["chunks"] == 2
-    assert harness.cell.truth.survival().lost == 0
+    assert harness.cell.truth.measure_survival().lost == 0
     machines[2].restart()
     harness.run(600)
     assert sorted(row["chunk"] for row in harness.table("pangu.chunk_available")) == [0, 1]
@@ -210,8 +210,8 @@ def test_sealed_chunks_become_stripes_and_those_too_few_for_one_stay_replicated(
     for row in stripes:
         assert row["started_s"] == pytest.approx(row["sealed_s"] + 10)
         assert row["time_s"] - row["started_s"] > (row["data_bytes"] + row["written_bytes"]) / 100e6
-    assert stored_bytes(harness) == harness.cell.truth.space().stored_bytes == (2 * 6 + 3) * CHUNK
-    assert sum(isinstance(record, StripeAdded) for record in harness.cell.masters.durable_records()) == 2
+    assert stored_bytes(harness) == harness.cell.truth.measure_space().stored_bytes == (2 * 6 + 3) * CHUNK
+    assert sum(isinstance(record, StripeAdded) for record in harness.cell.masters.list_durable_records()) == 2
     assert_whole(harness)
 
 
@@ -237,7 +237,7 @@ def test_a_stripe_keeps_deleted_chunks_until_no_file_needs_it():
     harness.do(client.write_file("/a", 2 * CHUNK), client.write_file("/b", 2 * CHUNK))
     harness.settle(1)
     harness.do(client.delete("/a"))
-    space = harness.cell.truth.space()
+    space = harness.cell.truth.measure_space()
     assert (space.data_bytes, space.stored_bytes) == (2 * CHUNK, 6 * CHUNK)
     destroy(harness, harness.chunks("/b"))
     assert harness.do(client.read_file("/b")) == [2 * CHUNK]
@@ -279,7 +279,7 @@ def test_coding_survives_a_crash_at_every_step(victim: str, after_s: float | str
         harness.cell.masters.machine if victim == "master" else harness.machine(order.targets[4 + (victim != "encoder")])
     )
     if after_s == "logged":
-        while not any(isinstance(record, StripeAdded) for record in harness.cell.masters.durable_records()):
+        while not any(isinstance(record, StripeAdded) for record in harness.cell.masters.list_durable_records()):
             harness.sim.step()
     elif after_s == "synced":
         while harness.cell.local_replicas[order.targets[5]].store.get(order.stripe.chunks[5]) is None:

@@ -18,13 +18,13 @@ from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import _UnderRule
-from feitian_sim.pangu.redundancy import Redundancy, mask_of, redundancy_from
+from feitian_sim.pangu.redundancy import Redundancy, mask_of, parse_redundancy
 from feitian_sim.pangu.survey import bursts
-from feitian_sim.pangu.survey.domain_losses import domain_losses
+from feitian_sim.pangu.survey.domain_losses import assess_domain_losses
 from feitian_sim.pangu.survey.hierarchy import Hierarchy
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import compute_moved_ratio
-from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
+from feitian_sim.pangu.survey.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import compute_usable_tb, find_outcome, find_room, list_losses, list_survival, survey_of
@@ -53,11 +53,11 @@ def _lost(scheme: Redundancy, rows: np.ndarray, domain: np.ndarray, count: int) 
     "name", ["replicas-1", "replicas-2", "replicas-3", "rs-4-2", "rs-14-4", "lrc-4-2-1", "lrc-6-2-2"]
 )
 def test_lost_domains_equal_a_count_of_all_cases(name: str) -> None:
-    scheme = redundancy_from(name)
+    scheme = parse_redundancy(name)
     for seed in range(8):
         rows = _rows(scheme, 1 + seed, seed)
         for domain in (ZONE, RACK, np.arange(11)):
-            tolerated, *risks = domain_losses(rows, scheme, domain, int(domain.max()) + 1)
+            tolerated, *risks = assess_domain_losses(rows, scheme, domain, int(domain.max()) + 1)
             assert not _lost(scheme, rows, domain, tolerated).any()
             assert _lost(scheme, rows, domain, tolerated + 1).any()
             for risk in risks:
@@ -69,7 +69,7 @@ def test_lost_domains_equal_a_count_of_all_cases(name: str) -> None:
 @pytest.mark.parametrize("name", ["rs-4-2", "lrc-6-2-2"])
 @pytest.mark.parametrize("is_counted", [True, False])
 def test_bursts_with_several_pieces_on_a_server(name: str, is_counted: bool, monkeypatch: pytest.MonkeyPatch) -> None:
-    code = redundancy_from(name)
+    code = parse_redundancy(name)
     view = ClusterView(list(map(str, range(11))), RACK, RACK, [10**9] * 11, zone=ZONE)
     view.alive[:] = True
     layout = Layout(view, _rows(code, 5, 1), np.ones(5 * code.data_count, dtype=np.int64), code)
@@ -77,7 +77,7 @@ def test_bursts_with_several_pieces_on_a_server(name: str, is_counted: bool, mon
         monkeypatch.setattr(bursts, "_ALL_BURSTS", 0)
     for failures in (1, 2, 3, 5, 11):
         lost = _lost(code, layout.rows, np.arange(11), failures)
-        risk = stripe_burst_risk(layout, code, failures, Simulation(seed=1).stream("test"))
+        risk = estimate_stripe_burst_risk(layout, code, failures, Simulation(seed=1).stream("test"))
         expected = pytest.approx(((lost > 0).mean(), lost.mean()), rel=1e-9 if is_counted else 0.04)
         assert (risk.any_loss_ratio, risk.expected_chunks) == expected
 

@@ -10,13 +10,13 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import mask_of
-from feitian_sim.pangu.survey.domain_losses import domain_risk
+from feitian_sim.pangu.survey.domain_losses import compute_domain_risk
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
+from feitian_sim.pangu.survey.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.pangu.survey.survey import make_layout
 from feitian_sim.scenario import load
 
@@ -28,7 +28,7 @@ def _layout(code: str, placement: str | dict[str, object], racks: int, per_rack:
     )
     view.alive[:] = True
     config = PanguConfig.model_validate({"redundancy": code, "dataset": {"bytes": f"{64 * chunks}MiB"}})
-    policy = with_spread(placement_from(placement), config, view, config.scheme)
+    policy = with_spread(create_placement_policy(placement), config, view, config.scheme)
     return make_layout(Simulation(seed=3), view, policy, config)[0]
 
 
@@ -70,7 +70,7 @@ def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: 
     layout = _layout(code, "random", 8, 2, 24)
     assert layout.code is not None
     lost = np.array([_lost_chunks(layout, set(burst)) for burst in combinations(range(16), failures)])
-    risk = stripe_burst_risk(layout, layout.code, failures, Simulation(seed=1).stream("test"))
+    risk = estimate_stripe_burst_risk(layout, layout.code, failures, Simulation(seed=1).stream("test"))
     assert risk.expected_chunks == pytest.approx(lost.mean())
     # Three standard errors: the interval is of two.
     assert abs(risk.any_loss_ratio - (lost > 0).mean()) <= 1.5 * (risk.high - risk.low) / 2 + 1e-12
@@ -86,7 +86,7 @@ def test_the_risk_of_lost_racks_is_that_of_all_racks_counted(code: str, racks_lo
         _lost_chunks(layout, set(np.flatnonzero(np.isin(rack, combination))))
         for combination in combinations(range(9), racks_lost)
     ]
-    risk = domain_risk(layout, rack, racks_lost)
+    risk = compute_domain_risk(layout, rack, racks_lost)
     assert 0 < risk.any_loss_ratio == np.count_nonzero(lost) / comb(9, racks_lost) < 1
     assert risk.expected_chunks == pytest.approx(np.mean(lost))
 

@@ -11,21 +11,21 @@ from itertools import combinations
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.results.statistics import wilson
+from feitian_sim.experiments.results.statistics import compute_wilson_interval
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import MIB, Simulation
-from feitian_sim.pangu.placement import placement_from
-from feitian_sim.pangu.survey.bursts import burst_risk, subset_chance
-from feitian_sim.pangu.survey.domain_losses import domain_risk
+from feitian_sim.pangu.placement import create_placement_policy
+from feitian_sim.pangu.survey.bursts import compute_subset_probability, estimate_burst_risk
+from feitian_sim.pangu.survey.domain_losses import compute_domain_risk
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
     Movement,
-    apart_ratio,
+    compute_growth_optimum,
     compute_moved_ratio,
-    growth_optimum,
-    spare_domains,
+    count_spare_domains,
+    estimate_usd_per_year,
+    measure_apart_ratio,
     spread_over,
-    usd_per_year,
 )
 from feitian_sim.scenario.load import load_text
 from feitian_sim.testing.placement import cluster
@@ -39,7 +39,7 @@ def stream(name: str = "bursts"):
 def layout(kind: str | dict, racks: list[int], chunks: int, size_bytes: int = 1) -> Layout:
     view = cluster(racks)
     view.capacity_bytes[:] = 2**44
-    policy = placement_from(kind)
+    policy = create_placement_policy(kind)
     policy.prepare(view, 3, stream("prepare"))
     lengths = np.full(chunks, size_bytes, dtype=np.int64)
     return Layout(view, policy.place_many(view, chunks, 3, stream("place"), lengths), lengths)
@@ -60,7 +60,7 @@ def test_every_burst_of_a_small_cluster_by_enumeration(servers, replicas, sets, 
         bursts = [set(burst) for burst in combinations(range(servers), failures)]
         lost = [sum(set(copyset) <= burst for copyset in chosen) for burst in bursts]
         exact = sum(map(bool, lost)) / len(bursts)
-        found = burst_risk(small, failures, stream(str(failures)))
+        found = estimate_burst_risk(small, failures, stream(str(failures)))
         assert found.expected_chunks == pytest.approx(np.mean(lost))
         if all_bursts:
             assert found.any_loss_ratio == pytest.approx(exact)
@@ -70,15 +70,15 @@ def test_every_burst_of_a_small_cluster_by_enumeration(servers, replicas, sets, 
         else:
             assert found.any_loss_ratio == pytest.approx(exact, abs=3 * (found.high - found.low) / 4 + 1e-9)
     with pytest.raises(ValueError):
-        burst_risk(small, servers + 1, stream())
+        estimate_burst_risk(small, servers + 1, stream())
 
 
 def test_the_published_small_case():
     """N=9, R=3, S=4, three failures: 54 of 84 by random windows, 6 of 84 by copysets (Cidon et al., sec. 2)."""
     groups = [(0, 1, 2), (3, 4, 5), (6, 7, 8), (0, 3, 6), (1, 4, 7), (2, 5, 8)]
-    assert burst_risk(of_sets(groups, 9), 3, stream()).any_loss_ratio == pytest.approx(6 / 84)
+    assert estimate_burst_risk(of_sets(groups, 9), 3, stream()).any_loss_ratio == pytest.approx(6 / 84)
     windows = [(i, (i + a) % 9, (i + b) % 9) for i in range(9) for a, b in combinations(range(1, 5), 2)]
-    assert burst_risk(of_sets(windows, 9), 3, stream()).any_loss_ratio == pytest.approx(54 / 84)
+    assert estimate_burst_risk(of_sets(windows, 9), 3, stream()).any_loss_ratio == pytest.approx(54 / 84)
 
 
 @pytest.mark.parametrize(("width", "failures"), [(2, 10), (10, 10), (50, 10), (200, 10), (20, 5), (10, 30)])
@@ -94,9 +94,9 @@ def test_copysets_against_the_exact_form_over_permutations(width: int, failures:
     made = layout({"kind": "copyset", "scatter_width": width}, [1] * servers, 60 * groups * permutations)
     # Two permutations may have a group in common.
     assert len(made.codes) == pytest.approx(groups * permutations, rel=2e-3)
-    found = burst_risk(made, failures, stream())
+    found = estimate_burst_risk(made, failures, stream())
     assert found.any_loss_ratio == pytest.approx(exact, rel=0.02)
-    assert found.expected_chunks == pytest.approx(made.chunks * subset_chance(servers, failures, 3))
+    assert found.expected_chunks == pytest.approx(made.chunks * compute_subset_probability(servers, failures, 3))
     per_set = made.chunks / len(made.codes)
     assert found.chunks_per_incident == pytest.approx(per_set, rel=0.05)
 
@@ -113,7 +113,7 @@ def test_random_placement_against_its_closed_forms(servers: int, failures: int, 
     assert np.mean(made.scatter_widths) == pytest.approx(
         (servers - 1) * (1 - (1 - 2 / (servers - 1)) ** (3 * chunks / servers)), rel=1e-3
     )
-    found = burst_risk(made, failures, stream())
+    found = estimate_burst_risk(made, failures, stream())
     exact = -math.expm1(chunks * math.log1p(-math.comb(failures, 3) / possible))
     assert found.any_loss_ratio == pytest.approx(exact, rel=0.03)
 
@@ -135,19 +135,19 @@ def test_racks_against_closed_forms():
     chunks, racks, each = 200_000, 25, 40
     spread = layout("rack-spread", [each] * racks, chunks)
     for lost in (1, 2):
-        assert domain_risk(spread, spread.view.rack, lost).any_loss_ratio == 0
+        assert compute_domain_risk(spread, spread.view.rack, lost).any_loss_ratio == 0
     hdfs = layout("hdfs", [each] * racks, chunks)
-    two = domain_risk(hdfs, hdfs.view.rack, 2)
-    assert domain_risk(hdfs, hdfs.view.rack, 1).any_loss_ratio == 0
+    two = compute_domain_risk(hdfs, hdfs.view.rack, 2)
+    assert compute_domain_risk(hdfs, hdfs.view.rack, 1).any_loss_ratio == 0
     assert two.any_loss_ratio == 1
     assert two.expected_chunks == pytest.approx(chunks / math.comb(racks, 2))
     oblivious = layout("random", [each] * racks, chunks)
-    one = domain_risk(oblivious, oblivious.view.rack, 1)
+    one = compute_domain_risk(oblivious, oblivious.view.rack, 1)
     mean = chunks * math.comb(each, 3) / math.comb(racks * each, 3)
     assert one.expected_chunks == pytest.approx(mean, abs=3 * math.sqrt(mean / racks))
     on_three = math.comb(racks, 3) * each**3 / math.comb(racks * each, 3)
-    assert apart_ratio(oblivious, oblivious.view.rack) == pytest.approx(on_three, abs=3e-3)
-    assert spare_domains(spread, spread.view.rack) == 22
+    assert measure_apart_ratio(oblivious, oblivious.view.rack) == pytest.approx(on_three, abs=3e-3)
+    assert count_spare_domains(spread, spread.view.rack) == 22
 
 
 def test_two_racks_by_enumeration():
@@ -159,7 +159,7 @@ def test_two_racks_by_enumeration():
             [all(server // 3 in racks for server in row) for row in rows.tolist()]
             for racks in combinations(range(4), lost)
         ]
-        found = domain_risk(few, few.view.rack, lost)
+        found = compute_domain_risk(few, few.view.rack, lost)
         assert found.any_loss_ratio == pytest.approx(np.mean([any(row) for row in hits]))
         assert found.expected_chunks == pytest.approx(np.mean([sum(row) for row in hits]))
 
@@ -178,7 +178,7 @@ def test_movement_of_a_strawman_and_the_optimum():
     keys = np.arange(100_000)[:, np.newaxis]
     assert compute_moved_ratio(keys % 100, keys % 101) == pytest.approx(0.99009901, abs=1e-3)
     assert compute_moved_ratio(keys % 100, keys % 100) == 0
-    assert growth_optimum(900, 100) == 0.1
+    assert compute_growth_optimum(900, 100) == 0.1
 
 
 @pytest.mark.slow
@@ -195,9 +195,9 @@ def test_without_a_spare_rack_the_replicas_of_a_removed_rack_have_no_legal_place
 
 
 def test_wilson_and_the_rule_of_three():
-    assert wilson(0, 1000)[1] == pytest.approx(3 / 1000, rel=0.01)
-    assert wilson(1000, 1000)[0] == pytest.approx(1 - 3 / 1000, rel=0.01)
-    low, high = wilson(50, 1000)
+    assert compute_wilson_interval(0, 1000)[1] == pytest.approx(3 / 1000, rel=0.01)
+    assert compute_wilson_interval(1000, 1000)[0] == pytest.approx(1 - 3 / 1000, rel=0.01)
+    low, high = compute_wilson_interval(50, 1000)
     assert low < 0.05 < high
     assert (low, high) == pytest.approx((0.0381, 0.0653), abs=2e-4)
 
@@ -207,4 +207,6 @@ def test_a_cluster_in_a_year_costs_its_machines_their_disks_and_their_power_at_h
     costs = {"machine_usd": 5000, "raw_tb_usd": 20, "life_years": 5, "kwh_usd": 0.1, "power_usage_effectiveness": 2}
     cluster = {"racks": 2, "machines_per_rack": 5, "machine": machine, "costs": costs}
     # Ten machines of 140 W with two disks of 5 W each; 8766 hours.
-    assert usd_per_year(ClusterConfig.model_validate(cluster)) == pytest.approx(10 * 5040 / 5 + 1.5 * 8766 * 0.1 * 2)
+    assert estimate_usd_per_year(ClusterConfig.model_validate(cluster)) == pytest.approx(
+        10 * 5040 / 5 + 1.5 * 8766 * 0.1 * 2
+    )

@@ -20,7 +20,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.tables import write_columns
-from feitian_sim.report.console.page import document, html
+from feitian_sim.report.console.page import build_document, render_html
 from feitian_sim.report.data.stored_run import StoredRun
 from tests.support.report.browser import show, tab
 from tests.support.report.day_cut import CUT, SCENARIO
@@ -152,9 +152,11 @@ def test_jobs_partitions_requests_and_alarms_have_stories(page: Any, day: Result
         assert inside in page.inner_text("#story")
         # `feitian why` knows what the page asks for.
         option, name = requested(page, day)
-        {"--job": lambda job: lookup.last_about("job", job), "--request": lookup.request, "--fact": lookup.fact}[option](
-            name
-        )
+        {
+            "--job": lambda job: lookup.find_last_about("job", job),
+            "--request": lookup.request,
+            "--fact": lookup.resolve_fact,
+        }[option](name)
 
 
 def test_the_keyboard_reaches_everything_and_the_address_holds_the_view(page: Any, day: Results):
@@ -194,10 +196,10 @@ def test_a_wrong_address_and_a_view_without_facts_leave_no_blank_page(page: Any,
 def test_a_mark_names_the_faults_under_it_and_an_old_value_says_its_time(page: Any, coded: Path, tmp_path: Path):
     run = StoredRun(coded)
     del run.facts["hardware.machine_use"]
-    (tmp_path / "page.html").write_text(html(document(run)), encoding="utf-8")
+    (tmp_path / "page.html").write_text(render_html(build_document(run)), encoding="utf-8")
     show(page, tmp_path / "page.html", "t=30&story=machine:r0/m0&zoom=500-900")
     assert "50%" in page.locator(".cursor").first.get_attribute("style"), "a zoom behind the end shows the whole run"
-    first, second = run.columns("faults.started", "target")[0]
+    first, second = run.get_columns("faults.started", "target")[0]
     assert page.inner_text("#fault-marks") == f"machine-loss {first}, {second}"
     assert "Disk use at the start" in page.inner_text("#story")
 
@@ -214,7 +216,7 @@ def test_values_arrive_as_they_are_and_are_never_html(page: Any, copy: Path):
     }
     write_columns(copy / "runs/base/run=0000/facts/mine.odd.parquet", odd)
     file = copy / "page.html"
-    file.write_text(html(document(StoredRun(copy))), encoding="utf-8")
+    file.write_text(render_html(build_document(StoredRun(copy))), encoding="utf-8")
     show(page, file, "t=0&kind=mine.odd")
     assert [" ".join(text.split()) for text in page.locator("#rows .fields").all_inner_texts()] == [
         f"text {odd['text'][0]} whole {2**52} huge {2**63 - 1} ratio -1235 ok true start 0:00.250",
@@ -224,8 +226,8 @@ def test_values_arrive_as_they_are_and_are_never_html(page: Any, copy: Path):
 
 
 def test_a_damaged_page_says_so(browser: Any, copy: Path):
-    found = document(StoredRun(copy))
-    (copy / "page.html").write_text(html(found | {"block": found["block"][:1000]}), encoding="utf-8")
+    found = build_document(StoredRun(copy))
+    (copy / "page.html").write_text(render_html(found | {"block": found["block"][:1000]}), encoding="utf-8")
     with tab(browser, expected_error="Error") as page:
         page.goto((copy / "page.html").as_uri())
         expect(page.locator("#cover")).to_contain_text("Write it again with feitian explore")

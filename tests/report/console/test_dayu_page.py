@@ -16,7 +16,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.rollouts.rollout import Source, apply, load_rollout, resume_or_start
-from feitian_sim.report.console.server import application
+from feitian_sim.report.console.server import create_application
 from tests.support.dayu.tiny_rollout import TEXT, tiny_rollout
 from tests.support.report.browser import tab
 
@@ -31,7 +31,7 @@ def source(tmp_path: Path) -> Source:
 
 def client_of(source: Source) -> Any:
     resume_or_start(source, None, None)
-    return application(source, None, "secret").test_client()
+    return create_application(source, None, "secret").test_client()
 
 
 def answer(client: Any, text: str) -> Any:

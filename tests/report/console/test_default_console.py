@@ -58,7 +58,7 @@ def test_a_failure_of_the_console_loses_neither_results_nor_page(tmp_path: Path,
     def fail(run: StoredRun) -> None:
         raise EnvironmentFailure("no console")
 
-    monkeypatch.setattr(page, "document", fail)
+    monkeypatch.setattr(page, "build_document", fail)
     folder = run_idle(tmp_path, expected=ExitCode.REJECTED)
     assert StoredRun(folder).results.manifest["status"] == "finished"
     assert [path.name for path in folder.glob("*.html")] == ["report.html"]

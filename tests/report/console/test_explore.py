@@ -13,8 +13,8 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel.measures.tables import read_columns, write_columns
 from feitian_sim.report.console import page
-from feitian_sim.report.console.fact_tables import downsample_facts, rows_between
-from feitian_sim.report.data.curves import curves_of
+from feitian_sim.report.console.fact_tables import downsample_facts, select_rows_between
+from feitian_sim.report.data.curves import build_curves
 from feitian_sim.report.data.stored_run import StoredRun
 
 FACTS = "runs/base/run=0000/facts"
@@ -60,7 +60,7 @@ def test_bad_input_is_rejected_with_what_is_wrong(
 def test_a_view_of_an_older_table_is_hidden_and_the_others_work(copy: Path):
     path = copy / FACTS / "hardware.machine_use.parquet"
     write_columns(path, {name: column for name, column in read_columns(path).items() if name != "cores"})
-    assert [view["id"] for view in page.document(StoredRun(copy))["views"]] == ["state", "disk", "missing"]
+    assert [view["id"] for view in page.build_document(StoredRun(copy))["views"]] == ["state", "disk", "missing"]
 
 
 @pytest.mark.slow
@@ -74,14 +74,14 @@ def test_a_run_of_a_comparison_has_the_verdict_of_its_variant_and_names_the_othe
     invoke(["compare", str(tmp_path / "two.yaml"), "-o", str(tmp_path / "out"), "--no-figures"])
     (folder,) = (tmp_path / "out").glob("two-*")
     for number, held in ((1, True), (2, False)):
-        found = page.document(StoredRun(folder, number))
+        found = page.build_document(StoredRun(folder, number))
         assert found["expectations"] == [{"text": "faults.injected_count == 0", "held": held, "runs": 2}]
         assert f"run {number} of 4" in found["notices"][0]
 
 
 def test_a_loss_between_two_samples_is_plotted(small: Path):
     # The disk fails just after the sample at 85 s, and its chunks are back before the next one.
-    (plot,) = (plot for plot in curves_of(StoredRun(small)) if "1 missing" in plot.values)
+    (plot,) = (plot for plot in build_curves(StoredRun(small)) if "1 missing" in plot.values)
     assert plot.values["1 missing"][(plot.times_s >= 85) & (plot.times_s < 90)].any()
 
 
@@ -101,24 +101,24 @@ def test_the_page_is_opened_for_a_person_and_is_the_same_each_time(copy: Path, m
 def test_too_many_facts_are_thinned_and_it_is_said(
     copy: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ):
-    whole = page.document(StoredRun(copy))
+    whole = page.build_document(StoredRun(copy))
     monkeypatch.setattr(page, "MAX_FACTS", 600)
     assert invoke(["explore", str(copy)]) == ExitCode.DONE
     notice = capsys.readouterr().err
     assert f"600 of {whole['facts']['times']['count']:,} events" in notice
     assert "pangu.operation" in notice
     assert "--from and --to" in notice
-    part = page.document(StoredRun(copy))
+    part = page.build_document(StoredRun(copy))
     assert part["plots"] == whole["plots"]
     monkeypatch.setattr(page, "MAX_BLOCK_BYTES", len(part["block"]) - 1000)
-    assert len(page.document(StoredRun(copy))["block"]) <= len(part["block"]) - 1000
+    assert len(page.build_document(StoredRun(copy))["block"]) <= len(part["block"]) - 1000
 
 
 def test_thinning_keeps_rare_facts_failures_and_the_slowest_request(small: Path):
     run = StoredRun(small)
     operations = run.facts["pangu.operation"]
     operations["ok"] = np.arange(len(operations["ok"])) % 37 != 5
-    kept = downsample_facts(run, rows_between(run, 0, 100), 600)
+    kept = downsample_facts(run, select_rows_between(run, 0, 100), 600)
     assert sum(map(len, kept.values())) == 600
     assert len(kept["faults.started"]) == 5
     wanted = {*np.flatnonzero(~operations["ok"]), np.argmax(operations["time_s"] - operations["start_s"])}

@@ -257,11 +257,11 @@ def test_a_controller_replaces_a_machine_by_a_spare(tmp_path: Path) -> None:
 def test_further_replicas_stay_unread_until_the_controller_lowers_their_number(tmp_path: Path) -> None:
     body = """
         def run(self):
-            from feitian_sim.pangu.master.namespace import dataset_path
+            from feitian_sim.pangu.master.namespace import format_dataset_path
             self.on_fact("pangu.hot_copy_dropped", lambda fact: record_metric("dropped_s", self.now_s))
-            self.set_replicas(dataset_path(0), 5)
+            self.set_replicas(format_dataset_path(0), 5)
             yield self.sleep("40s")
-            self.set_replicas(dataset_path(0), 3)
+            self.set_replicas(format_dataset_path(0), 3)
     """
     metrics = _run(tmp_path, STORAGE, "faults=[]", "pangu.hot={idle: 9s}", _write(tmp_path, "controller", body)).metrics
     assert (metrics["plugin.dropped_s.count"], metrics["plugin.dropped_s.mean"]) == (4, pytest.approx(50, abs=4))
@@ -284,7 +284,9 @@ def test_tetris_is_near_a_plain_script_of_its_algorithm() -> None:
 @pytest.mark.slow
 def test_rafi_shortens_the_time_with_two_pieces_missing() -> None:
     slow_repair = ["pangu.repair.disk_share=20%", "pangu.repair.rate=8.3MB/s", "pangu.repair.dispatch_cost=1.9s"]
-    samples = build(load(EXAMPLES / "rafi.yaml", slow_repair)).run().tables.settled("pangu.redundancy", missing=2)
+    samples = (
+        build(load(EXAMPLES / "rafi.yaml", slow_repair)).run().tables.select_after_warmup("pangu.redundancy", missing=2)
+    )
     assert np.diff(samples["time_s"]) @ samples["chunks"][:-1] == pytest.approx(3300, rel=0.1)
 
 

@@ -36,7 +36,7 @@ def test_an_update_takes_its_computation_and_two_short_calls():
 def test_of_two_simultaneous_updates_one_fails():
     overrides = [*SHORT, "load[0].clients=2", "load[0].limit=2", "load[0].attempts=1"]
     tables = (result := build(load(LOAD, overrides)).run()).tables
-    assert sorted(tables.column("workloads.request", "error")) == ["", "too many conflicts"]
+    assert sorted(tables.read_column("workloads.request", "error")) == ["", "too many conflicts"]
     assert result.metrics["workloads.custom_failed_count"] == 1
 
 
@@ -71,8 +71,8 @@ def test_mistakes_are_rejected_before_the_run(scenario: Path, override: str, mes
 
 def test_a_trial_of_check_keeps_a_custom_fault():
     generator = TrialGenerator(load(FAULT, ["check={keep_faults: true, profile: none}"]))
-    tables = build(generator.scenario(generator.trial(0, triggers=False))).run().tables
-    assert list(tables.column("faults.started", "kind")) == ["GradualSlowdown"]
+    tables = build(generator.build_scenario(generator.draw_trial(0, triggers=False))).run().tables
+    assert list(tables.read_column("faults.started", "kind")) == ["GradualSlowdown"]
 
 
 def test_an_exception_in_a_request_names_its_file_and_line(tmp_path: Path):

@@ -148,7 +148,7 @@ def test_jobs_and_tasks_of_the_users_own(tmp_path: Path) -> None:
     assert ran.metrics["fuxi.jobs_finished_count"] == 2
     assert ran.metrics["fuxi.instances_count"] == 4 + 5
     assert ran.metrics["fuxi.instances_scheduled_count"] == 9 + 2, "the second map of each job runs twice"
-    ended = ran.facts.columns("fuxi.job_ended")
+    ended = ran.facts.view_columns("fuxi.job_ended")
     # The maps' seconds and the last task's, which is asked for with a field of its own.
     assert list(ended["work_s"]) == [1 + 2 + 3 + 5, 1 + 2 + 3 + 4 + 5]
 
@@ -158,7 +158,9 @@ def test_a_program_reads_a_part_of_its_files(tmp_path: Path) -> None:
     """A quarter of the dataset is read in each of two jobs, and once more what the attempt that failed had read."""
     ran = build(load(_files(tmp_path, _TASKS.replace("NAME", "Steps")))).run()
     assert ran.metrics["fuxi.jobs_finished_count"] == 2
-    active_s = ran.facts.columns("workloads.request")["time_s"][-1] - ran.facts.columns("run.load_period")["from_s"][0]
+    active_s = (
+        ran.facts.view_columns("workloads.request")["time_s"][-1] - ran.facts.view_columns("run.load_period")["from_s"][0]
+    )
     assert ran.metrics["pangu.service_read_bytes_per_s"] * active_s == pytest.approx(2 * (2**30 + 2**26) / 4)
 
 
@@ -225,5 +227,5 @@ def test_a_program_in_a_file_of_a_job(tmp_path: Path) -> None:
 def test_the_resolved_scenario_is_the_same(tmp_path: Path) -> None:
     """With a class and its fields written out."""
     loaded = load(_files(tmp_path, "{weight: 2, job: {kind: own.py:Described}}"))
-    (tmp_path / "again.yaml").write_text(loaded.resolved_yaml())
+    (tmp_path / "again.yaml").write_text(loaded.format_resolved_yaml())
     assert load(tmp_path / "again.yaml").scenario == loaded.scenario

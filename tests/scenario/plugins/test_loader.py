@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.plugins.loader import blame_user_code, instance_of, is_reference, load_class
+from feitian_sim.scenario.plugins.loader import blame_user_code, create_instance, is_reference, load_class
 
 HERE = Position("s.yaml", 3, 14)
 POLICY = """\
@@ -71,11 +71,11 @@ def test_two_files_of_one_name_do_not_meet(folder: Path, tmp_path_factory: pytes
 
 def test_fields_are_options(folder: Path) -> None:
     own = load_class("mine.py:MostFree", folder, HERE)
-    assert instance_of(own, {"width": 9}, HERE).width == 9
+    assert create_instance(own, {"width": 9}, HERE).width == 9
     with pytest.raises(ScenarioProblems, match=r"s.yaml:3:14: mine.py:MostFree has no field 'widht'; did you"):
-        instance_of(own, {"widht": 9}, HERE)
+        create_instance(own, {"widht": 9}, HERE)
     with pytest.raises(ScenarioProblems, match=r"width: .*integer"):
-        instance_of(own, {"width": "wide"}, HERE)
+        create_instance(own, {"width": "wide"}, HERE)
 
 
 def test_what_raises_later_is_blamed_on_its_line(folder: Path) -> None:

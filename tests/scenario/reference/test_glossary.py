@@ -8,10 +8,10 @@ from collections.abc import Iterator
 import pytest
 
 from feitian_sim.kernel import Fact, ScenarioError
-from feitian_sim.scenario import keys
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario import list_scenario_keys
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import Explanation, explain
-from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, fact_kinds, meanings
+from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, collect_fact_kinds, list_meanings
 from feitian_sim.scenario.reference.search import Entry, search
 from feitian_sim.scenario.roles import PROXY_ROLE
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -22,7 +22,7 @@ PYTHON = re.compile(r"<class|<func|typing|Annotated|Literal|feitian_sim\.|NoneTy
 def all_keys() -> Iterator[Explanation]:
     """Every key of the scenario; what is under two keys alike is followed once."""
     seen: set[tuple[object, ...]] = set()
-    todo = list(keys())
+    todo = list(list_scenario_keys())
     while todo:
         found = explain(todo.pop())
         yield found
@@ -43,9 +43,12 @@ def test_every_key_is_explained_as_text() -> None:
 @pytest.mark.slow
 def test_every_fact_policy_fault_load_and_metric_is_explained_as_text() -> None:
     ids = [name for table in CHOICES.values() for name in table]
-    names = (*fact_kinds(), *ids, *keys("faults"), *keys("load"))
+    names = (*collect_fact_kinds(), *ids, *list_scenario_keys("faults"), *list_scenario_keys("load"))
     # Looking for further meanings of a name is slow, and there are many metrics.
-    explanations = [*(found for name in names for found in meanings(name)), *map(explain, library().ids())]
+    explanations = [
+        *(found for name in names for found in list_meanings(name)),
+        *map(explain, build_metric_table().list_ids()),
+    ]
     assert [found.key for found in explanations if not found.description or PYTHON.search(str(found))] == []
 
 
@@ -53,17 +56,17 @@ def test_every_fact_that_a_run_can_emit_is_known() -> None:
     from feitian_sim.scenario.platform import wiring
 
     assert wiring
-    known = set(fact_kinds())  # First, since it imports the modules of loads that no earlier test may have run.
+    known = set(collect_fact_kinds())  # First, since it imports the modules of loads that no earlier test may have run.
     declared = {what.kind for what in Fact.__subclasses__() if "kind" in vars(what) and what.__module__[:7] == "feitian"}
     assert declared == known
 
 
 def test_a_name_with_two_meanings_has_both() -> None:
-    key, facts = meanings("pangu.repair")
+    key, facts = list_meanings("pangu.repair")
     assert "rate" in dict(key.inside)
     assert dict(facts.inside)["queued_s"] == "s"
-    assert [found.key for found in meanings("nuwa")] == ["nuwa", "load.nuwa"]
-    assert len(meanings("nuwa.log")) == 1
+    assert [found.key for found in list_meanings("nuwa")] == ["nuwa", "load.nuwa"]
+    assert len(list_meanings("nuwa.log")) == 1
 
 
 @pytest.mark.parametrize(
@@ -92,11 +95,11 @@ def test_keys_inside_lists_and_mappings(key: str, phrase: str) -> None:
 )
 def test_an_unknown_name_gives_the_nearest_of_any_kind(wrong: str, right: str) -> None:
     with pytest.raises(ScenarioError, match=f"did you mean '{re.escape(right)}'"):
-        meanings(wrong)
+        list_meanings(wrong)
 
 
 def test_a_kind_is_not_confused_with_a_key_of_another_kind() -> None:
-    found = [explain(f"{section}.{kind}") for section in ("load", "faults") for kind in keys(section)]
+    found = [explain(f"{section}.{kind}") for section in ("load", "faults") for kind in list_scenario_keys(section)]
     assert [entry.key for entry in found if (entry.type, entry.default) != ("a mapping", "")] == []
     assert "part" in dict(explain("load.fuxi-jobs.jobs.job.sort.sort").inside)
     assert explain("load.read").description == "Reads of existing files."
@@ -125,5 +128,5 @@ def test_a_search_ranks_names_before_descriptions_and_matches_starts_of_words() 
 
 @pytest.mark.parametrize(("name", "expected"), [("machine-add", "Adds machines"), ("ssd-1tb", "read_bandwidth")])
 def test_operations_and_disks_are_explained_by_their_name(name: str, expected: str) -> None:
-    (explanation,) = meanings(name)
+    (explanation,) = list_meanings(name)
     assert expected in str(explanation)

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.scenario import ScenarioProblems, keys, load_text
+from feitian_sim.scenario import ScenarioProblems, list_scenario_keys, load_text
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.source.parse import parse
-from feitian_sim.scenario.source.schema_walk import annotation_of, branches, field_names
+from feitian_sim.scenario.source.schema_walk import index_fields, list_branches, rebuild_annotation
 from tests.support.paths import REPOSITORY
 from tests.support.scenario.schema_validator import list_schema_errors, read_schema
 
@@ -26,7 +26,7 @@ FULL = (Path(__file__).parents[1] / "full.yaml").read_text(encoding="utf-8")
 def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
     schema = read_schema()
     jsonschema.Draft7Validator.check_schema(schema)
-    for text in (GOOD, FULL, load_text(FULL).resolved_yaml()):
+    for text in (GOOD, FULL, load_text(FULL).format_resolved_yaml()):
         assert list_schema_errors(text) == []
     assert "prefixItems" not in str(schema)
     assert "discriminator" not in str(schema)
@@ -71,12 +71,12 @@ def fields(model: Any, seen: set[Any]) -> Iterator[tuple[str, Any]]:
     if model in seen:
         return
     seen.add(model)
-    for name, field in field_names(model).items():
+    for name, field in index_fields(model).items():
         yield f"{model.__name__}.{name}", field
-        for branch in branches(annotation_of(field)):
+        for branch in list_branches(rebuild_annotation(field)):
             inner = [
                 branch,
-                *(part for item in getattr(branch.annotation, "__args__", ()) for part in branches(item)),
+                *(part for item in getattr(branch.annotation, "__args__", ()) for part in list_branches(item)),
             ]
             for part in inner:
                 if part.model is not None:
@@ -104,19 +104,19 @@ def test_explain_walks_kinds_lists_and_metrics() -> None:
     assert explain("pangu.chunk_repair_after_detection_s.count").unit == "count"
     assert explain("fuxi.cpu_used_ratio").unit == "none (a ratio: 0.25 is 25%)"
     assert explain("shennong.recall_ratio[disk-slow]").unit == "none (a ratio: 0.25 is 25%)"
-    assert "racks" in keys("cluster")
+    assert "racks" in list_scenario_keys("cluster")
 
 
 def test_explain_suggests_the_nearest() -> None:
     from feitian_sim.kernel import ScenarioError
-    from feitian_sim.scenario.reference.glossary import meanings
+    from feitian_sim.scenario.reference.glossary import list_meanings
 
     with pytest.raises(ScenarioError, match=r"did you mean 'pangu\.placement'"):
         explain("pangu.placment")
     with pytest.raises(ScenarioError, match=r"did you mean 'pangu\.chunks_lost'"):
-        meanings("pangu.chunks_lst")
+        list_meanings("pangu.chunks_lst")
 
 
 def test_explain_and_load_agree_on_keys() -> None:
-    with pytest.raises(ScenarioProblems, match=", ".join(sorted(keys()))):
+    with pytest.raises(ScenarioProblems, match=", ".join(sorted(list_scenario_keys()))):
         load_text(GOOD.replace("seed: 1", "nothing_like_it_at_all: 1"))

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.services.ace.control.records import AppInstance, Application, decode_application, encode_application
-from feitian_sim.services.ace.control.rolling import next_step
+from feitian_sim.services.ace.control.rolling import choose_next_step
 from feitian_sim.services.ace.facts import InstanceClosed
 from feitian_sim.services.ace.stalls import find_stalls
 from tests.support.services.ace_harness import AceHarness
@@ -145,16 +145,18 @@ def record(wanted: int, *instances: tuple[str, str], version: str = "2") -> Appl
 
 def test_the_steps_of_a_release():
     old = [("a", "1"), ("b", "1")]
-    step = next_step(record(2, *old), {"a", "b"}, {}, surge=1)
+    step = choose_next_step(record(2, *old), {"a", "b"}, {}, surge=1)
     assert (step.new_instances, step.leaving) == (1, ())
-    assert next_step(record(2, *old, ("c", "2")), {"a", "b"}, {}, surge=1) is None, "the new one is not healthy yet"
-    step = next_step(record(2, *old, ("c", "2")), {"a", "b", "c"}, {"a": 5, "b": 2}, surge=1)
+    assert choose_next_step(record(2, *old, ("c", "2")), {"a", "b"}, {}, surge=1) is None, (
+        "the new one is not healthy yet"
+    )
+    step = choose_next_step(record(2, *old, ("c", "2")), {"a", "b", "c"}, {"a": 5, "b": 2}, surge=1)
     assert (step.new_instances, step.leaving) == (0, ("b",)), "the less busy one leaves"
-    assert next_step(record(2, ("c", "2"), ("d", "2")), {"c", "d"}, {}, surge=1) is None
+    assert choose_next_step(record(2, ("c", "2"), ("d", "2")), {"c", "d"}, {}, surge=1) is None
 
 
 def test_a_control_server_that_has_known_no_health_takes_nothing_away():
-    assert next_step(record(2, ("a", "1"), ("b", "1"), ("c", "2")), set(), {}, surge=1) is None
+    assert choose_next_step(record(2, ("a", "1"), ("b", "1"), ("c", "2")), set(), {}, surge=1) is None
 
 
 def test_records_are_read_as_they_were_written():
@@ -168,7 +170,7 @@ def test_an_application_without_a_healthy_instance_is_said_at_the_end():
         harness.run(10)
         for probe in harness.sim.probes:
             probe()
-    (found,) = find_stalls(Tables(harness.tables.columns, duration_s=200))
+    (found,) = find_stalls(Tables(harness.tables.view_columns, duration_s=200))
     assert (found.what, found.reason) == ("application (app)", "its instances do not pass their health checks")
 
 

@@ -65,12 +65,12 @@ def test_users_get_their_pages_while_instances_of_a_dead_host_start_elsewhere():
     before.run()
     assert before.facts is not None
     (router,) = before.cell(AceCell).routers
-    hosts = before.facts.columns("ecs.instance_running")["host"].tolist()
+    hosts = before.facts.view_columns("ecs.instance_running")["host"].tolist()
     host = next(host for host in hosts if host != router.process.machine.name)
     platform = build(load_text(text + f"faults: [{{kind: machine-crash, at: 20s, target: {{machine: {host}}}}}]\n"))
     platform.run()
     assert platform.facts is not None
-    pages = platform.facts.columns("ace.page")
+    pages = platform.facts.view_columns("ace.page")
     errors = Counter(pages["op"][pages["error"] != ""].tolist())
     assert errors["home"] == 0, "they are sent to another instance"
     assert errors["buy"] < 20, "only those are lost that were sent before the router had noticed"
@@ -108,12 +108,12 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     platform = build(load_text(SHOP))
     platform.run()
     assert platform.facts is not None
-    pages = platform.facts.columns("ace.page")
+    pages = platform.facts.view_columns("ace.page")
     assert set(pages["error"].tolist()) == {""}
     requested = Counter(pages["op"].tolist())
     assert min(requested.values()) > 50
-    assert platform.facts.columns("oss.operation")["op"].tolist().count("get") == requested["look"]
-    transactions = platform.facts.columns("rds.transaction")
+    assert platform.facts.view_columns("oss.operation")["op"].tolist().count("get") == requested["look"]
+    transactions = platform.facts.view_columns("rds.transaction")
     assert Counter(transactions["op"].tolist()) == {"buy": requested["buy"]}
     # Two instances keep ten rows: 20 pages wait for the table, which about doubles their time.
     took_s = (pages["time_s"] - pages["start_s"])[pages["op"] == "again"]

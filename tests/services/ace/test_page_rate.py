@@ -35,7 +35,7 @@ def test_the_first_seconds_have_the_stated_rate():
 def test_a_spike_arrives_at_its_stated_rate():
     """80 pages a second meet a capacity of 40 for 10 s, so the last of 400 queued pages waits 10 s."""
     result = build(load(CASES / "web-spike-is-smeared.yaml", ["duration=60s", "load[0].crowds[0].at=30s"])).run()
-    start_s = result.tables.column("ace.page", "start_s")
+    start_s = result.tables.read_column("ace.page", "start_s")
     assert ((start_s >= 30) & (start_s < 40)).sum() == pytest.approx(800, rel=0.1)
     assert result.metrics["ace.page_latency_s.max"] == pytest.approx(10, rel=0.15)
 

@@ -83,7 +83,7 @@ load: [{kind: web, application: app, start: 20s, visit: 1, arrival: {kind: poiss
 @pytest.mark.slow
 def test_a_saturated_application_doubles_at_a_target_of_a_half():
     """Kubernetes issue 105579: ceil(instances * 100 % / 50 %)."""
-    assert build(load_text(SATURATED)).run().facts.columns("ace.scaled")["after"].tolist()[:2] == [2, 4]
+    assert build(load_text(SATURATED)).run().facts.view_columns("ace.scaled")["after"].tolist()[:2] == [2, 4]
 
 
 # --- published ---------------------------------------------------------------------------------------

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.services.ace.ports import pool_of
+from feitian_sim.services.ace.ports import format_pool_service
 from tests.support.services.ace_harness import AceHarness, ComputingInstance
 
 _VERSIONS = [{"version": "1.0", "start": "1s"}]
@@ -27,7 +27,7 @@ def test_a_superseded_boot_that_registers_late_is_ignored():
     superseded = boot_beside(harness, 2, "r3/m2")
     superseded.owner.kill()
     harness.run(2)
-    (address,) = harness.nuwa.list_addresses(pool_of("app"))
+    (address,) = harness.nuwa.list_addresses(format_pool_service("app"))
     assert "r4/m2" in address
     assert harness.get(harness.browser())[0] == ""
 
@@ -51,8 +51,8 @@ def test_the_last_address_is_listed_if_it_arrives_while_an_earlier_one_is_being_
     harness.run(5)
     fleet = harness.reconciler.fleet
     fleet.enlist("app-1", "tcp://r3/m2:1")
-    while harness.nuwa.list_addresses(pool_of("app")):
+    while harness.nuwa.list_addresses(format_pool_service("app")):
         harness.run(0.00001)
     fleet.enlist("app-1", "tcp://r4/m2:1")
     harness.run(1)
-    assert list(harness.nuwa.list_addresses(pool_of("app"))) == ["tcp://r4/m2:1"]
+    assert list(harness.nuwa.list_addresses(format_pool_service("app"))) == ["tcp://r4/m2:1"]

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.kernel import HOUR, SECOND, ScenarioError, Simulation, portable_math
 from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ace.loads.config import WebLoad
-from feitian_sim.workloads.rate_curve import RateCurve, day_points, rate_curve
+from feitian_sim.workloads.rate_curve import RateCurve, build_day_points, build_rate_curve
 from feitian_sim.workloads.shape_config import DayConfig
 from tests.support.services.ace_harness import AceHarness
 
@@ -19,13 +19,13 @@ from tests.support.services.ace_harness import AceHarness
 def arrivals(curve: RateCurve, mean_ns: float, until_ns: int) -> np.ndarray:
     draws, times = Simulation(seed=3).stream("test"), [0]
     while times[-1] < until_ns:
-        times.append(curve.after(times[-1], -portable_math.log(1 - draws.uniform()) * mean_ns))
+        times.append(curve.find_time_for_area(times[-1], -portable_math.log(1 - draws.uniform()) * mean_ns))
     return np.array(times[1:-1])
 
 
 def test_arrivals_follow_the_curve():
     curve = RateCurve([(0, 1.0), (HOUR, 3.0), (2 * HOUR, 0.0), (3 * HOUR, 0.0), (4 * HOUR, 2.0)])
-    assert curve.factor(HOUR // 2) == 2
+    assert curve.compute_factor(HOUR // 2) == 2
     times = arrivals(curve, SECOND, 5 * HOUR)
     counts = np.histogram(times, bins=np.arange(6) * HOUR)[0]
     # The area below the curve, with an error of four standard deviations.
@@ -35,14 +35,14 @@ def test_arrivals_follow_the_curve():
 
 def test_a_curve_that_ends_at_nothing_has_a_last_arrival():
     curve = RateCurve([(0, 1.0), (10, 0.0)])
-    assert curve.after(0, 4.9) is not None
-    assert curve.after(0, 5.1) is None
+    assert curve.find_time_for_area(0, 4.9) is not None
+    assert curve.find_time_for_area(0, 5.1) is None
 
 
 def test_days_repeat_with_a_mean_of_one():
-    curve = RateCurve(day_points((1, 3), 10 * SECOND, 40 * SECOND))
-    assert [curve.factor(time_s * SECOND) for time_s in (0, 5, 10, 15, 20)] == [0.5, 1.5, 0.5, 1.5, 0.5]
-    assert curve.factor(int(2.5 * SECOND)) == 1
+    curve = RateCurve(build_day_points((1, 3), 10 * SECOND, 40 * SECOND))
+    assert [curve.compute_factor(time_s * SECOND) for time_s in (0, 5, 10, 15, 20)] == [0.5, 1.5, 0.5, 1.5, 0.5]
+    assert curve.compute_factor(int(2.5 * SECOND)) == 1
 
 
 def test_a_crowd_comes_on_top_of_the_usual_rate():
@@ -53,8 +53,8 @@ def test_a_crowd_comes_on_top_of_the_usual_rate():
     load = WebLoad.model_validate(
         {"kind": "web", "application": "app", "arrival": {"kind": "poisson", "rate": "1/s"}, **shape}
     )
-    curve = rate_curve(load, Path, None)
-    assert [curve.factor(time_s * SECOND) for time_s in (9, 11, 12, 16, 17, 18, 30)] == [
+    curve = build_rate_curve(load, Path, None)
+    assert [curve.compute_factor(time_s * SECOND) for time_s in (9, 11, 12, 16, 17, 18, 30)] == [
         0.5,
         2.5,
         4.5,
@@ -106,4 +106,4 @@ def test_the_shape_of_a_day_is_read_from_a_file(tmp_path):
     config = {"kind": "web", "application": "app", "arrival": {"kind": "poisson", "rate": "1/s"}}
     load = WebLoad.model_validate({**config, "day": DayConfig.model_validate({"file": "load.csv", "length": "10s"})})
     (running,) = set_up(harness.context, [load], base_dir=tmp_path, duration_ns=20 * SECOND)
-    assert [running._driver._curve.factor(time_s * SECOND) for time_s in (0, 5)] == [0.5, 1.5]
+    assert [running._driver._curve.compute_factor(time_s * SECOND) for time_s in (0, 5)] == [0.5, 1.5]

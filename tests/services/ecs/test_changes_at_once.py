@@ -127,7 +127,7 @@ def test_a_late_copy_for_a_snapshot_does_not_fence_the_instance(monkeypatch: pyt
 
     def late(host: EcsHost, call: Any) -> None:
         copiers.append(host.machine.name)
-        host.process.later(2 * SECOND if len(copiers) == 1 else 0, copy, host, call)
+        host.process.call_later(2 * SECOND if len(copiers) == 1 else 0, copy, host, call)
 
     monkeypatch.setattr(EcsHost, "_serve_copy_disk", late)
     harness = InstanceHarness()

@@ -21,11 +21,11 @@ def test_a_disk_is_attached_detached_and_attached_to_another_instance(harness):
     (disk,) = harness.do(user.create_disk(GIB))
     harness.do(user.attach(disk, one))
     assert harness.do(user.attach(disk, other)) == ["IncorrectDiskStatus"]
-    harness.do(harness.guest(one).disk("vdb").write(0, BLOCK, (b"kept",)))
+    harness.do(harness.guest(one).get_disk("vdb").write(0, BLOCK, (b"kept",)))
     harness.do(user.detach(disk))
     assert "vdb" not in harness.guest(one).disks
     harness.do(user.attach(disk, other))
-    assert harness.do(harness.guest(other).disk("vdb").read(0, BLOCK)) == [(b"kept",)]
+    assert harness.do(harness.guest(other).get_disk("vdb").read(0, BLOCK)) == [(b"kept",)]
     harness.do(user.detach(disk))
     harness.do(user.delete_disk(disk))
     assert harness.do(user.describe(disk))[0] == (None, "gone")
@@ -42,12 +42,12 @@ def test_an_instance_starts_with_a_disk_that_is_there_unless_it_is_being_copied(
 
     assert harness.do(at_once()) == ["IncorrectDiskStatus"]
     (name,) = harness.do(user.run("t-small", existing=[disk]))
-    assert harness.guest(name).disk("vdb").record.id == disk
+    assert harness.guest(name).get_disk("vdb").record.id == disk
 
 
 def test_a_disk_takes_space_only_where_it_was_written(harness):
     (name,) = harness.do(harness.user().run("t-small", disks=[(100 * GIB, "")]))
-    disk = harness.guest(name).disk("vdb")
+    disk = harness.guest(name).get_disk("vdb")
     harness.do(disk.write(50 * GIB, BLOCK, (b"far",)))
     (segments,) = harness.do(_names(harness, disk.record.files[0]))
     assert len(segments) == 1
@@ -62,12 +62,12 @@ def _names(harness, path):
 def test_a_snapshot_has_the_blocks_of_one_instant(harness):
     user = harness.user()
     (name,) = harness.do(user.run("t-small", disks=[(GIB, "")]))
-    disk = harness.guest(name).disk("vdb")
+    disk = harness.guest(name).get_disk("vdb")
     harness.do(disk.write(0, 3 * BLOCK, (b"a", b"b", b"c")))
     (snapshot,) = harness.do(user.snapshot(disk.record.id))
     harness.do(disk.write(BLOCK, BLOCK, (b"later",)))
     (copy,) = harness.do(user.run("t-small", disks=[(2 * GIB, snapshot)]))
-    assert harness.do(harness.guest(copy).disk("vdb").read(0, 4 * BLOCK)) == [(b"a", b"b", b"c", b"")]
+    assert harness.do(harness.guest(copy).get_disk("vdb").read(0, 4 * BLOCK)) == [(b"a", b"b", b"c", b"")]
     assert harness.do(disk.read(0, 4 * BLOCK)) == [(b"a", b"later", b"c", b"")]
     assert (
         harness.do(user.create_disk(GIB, snapshot), user.create_disk(GIB // 2, snapshot))[1] == "InvalidDiskSize.TooSmall"
@@ -77,7 +77,7 @@ def test_a_snapshot_has_the_blocks_of_one_instant(harness):
 def test_snapshots_of_snapshots_and_their_end(harness):
     user = harness.user()
     (name,) = harness.do(user.run("t-small", disks=[(GIB, "")]))
-    disk = harness.guest(name).disk("vdb")
+    disk = harness.guest(name).get_disk("vdb")
     harness.do(disk.write(0, BLOCK, (b"first",)))
     (first,) = harness.do(user.snapshot(disk.record.id))
     harness.do(disk.write(BLOCK, BLOCK, (b"second",)))
@@ -86,17 +86,17 @@ def test_snapshots_of_snapshots_and_their_end(harness):
     assert [fact["size_bytes"] for fact in harness.facts("ecs.snapshot_ready")[-2:]] == [BLOCK, BLOCK]
     harness.do(user.delete_snapshot(first))
     (copy,) = harness.do(user.run("t-small", disks=[(GIB, second)]))
-    assert harness.do(harness.guest(copy).disk("vdb").read(0, 2 * BLOCK)) == [(b"first", b"second")]
+    assert harness.do(harness.guest(copy).get_disk("vdb").read(0, 2 * BLOCK)) == [(b"first", b"second")]
 
 
 def test_an_instance_boots_from_the_snapshot_of_a_system_disk(harness):
     user = harness.user()
     (name,) = harness.do(user.run("t-small"))
-    disk = harness.guest(name).disk("vda")
+    disk = harness.guest(name).get_disk("vda")
     harness.do(disk.write(GIB, BLOCK, (b"set up",)))
     (snapshot,) = harness.do(user.snapshot(disk.record.id))
     (copy,) = harness.do(user.run("t-small", snapshot=snapshot))
-    assert harness.do(harness.guest(copy).disk("vda").read(GIB, BLOCK)) == [(b"set up",)]
+    assert harness.do(harness.guest(copy).get_disk("vda").read(GIB, BLOCK)) == [(b"set up",)]
 
 
 def test_the_system_disk_goes_with_its_instance_and_the_others_stay(harness):
@@ -111,7 +111,7 @@ def test_the_system_disk_goes_with_its_instance_and_the_others_stay(harness):
 @pytest.mark.parametrize("operation", ["read", "write", "preload", "flush"])
 def test_closing_waits_for_an_operation_that_was_issued_at_the_same_instant(harness, operation):
     (name,) = harness.do(harness.user().run("t-small", disks=[(GIB, "")]))
-    disk = harness.guest(name).disk("vdb")
+    disk = harness.guest(name).get_disk("vdb")
 
     def issue_and_close():
         ended = next(disk.flush() if operation == "flush" else getattr(disk, operation)(0, BLOCK))

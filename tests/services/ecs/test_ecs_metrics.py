@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel.measures.metric import Tables, measure
-from feitian_sim.services.ecs.metrics import METRICS, outages
+from feitian_sim.services.ecs.metrics import METRICS, compute_outages
 from feitian_sim.services.ecs.subsystem import ECS
 from tests.support.services.ecs_harness import EcsHarness
 
@@ -37,7 +37,7 @@ def test_an_outage_lasts_until_the_program_runs_again():
         instance_running=[(1.0, "a"), (18.0, "a"), (25.0, "b"), (33.0, "a")],
         instance_deleted=[(45.0, "c")],
     )
-    started_s, back_s = outages(run)
+    started_s, back_s = compute_outages(run)
     assert started_s.tolist() == [10, 30, 40, 90]
     assert back_s.tolist() == [18, 33, 45, np.inf]
     values = measure([metric for metric in METRICS if metric.id in ("ecs.outage_s", "ecs.outages_count")], run)

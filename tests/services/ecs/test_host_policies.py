@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import GIB, ScenarioError, Simulation
-from feitian_sim.services.ecs.placement import POLICIES, Capacity, HostPolicy, HostTable, Need, Placer, policy_from
+from feitian_sim.services.ecs.placement import POLICIES, Capacity, HostPolicy, HostTable, Need, Placer, resolve_policy
 from feitian_sim.testing import check_host_policy
 
 
@@ -51,7 +51,7 @@ def test_a_host_that_is_not_allowed_is_rejected_with_the_place_of_the_code():
 
 def test_an_unknown_policy_is_named_with_the_nearest():
     with pytest.raises(ValueError, match="did you mean 'best-fit'"):
-        policy_from("bestfit")
+        resolve_policy("bestfit")
 
 
 def _hosts(count, gpus=2):
@@ -78,7 +78,7 @@ def _scores(kind, hosts, need, host):
 def test_the_vectorised_choice_is_that_of_a_loop_over_hosts(kind):
     draws = Simulation(seed=3).stream("needs")
     hosts = _hosts(40)
-    placer = Placer(hosts, policy_from(kind), draws.child("placer"))
+    placer = Placer(hosts, resolve_policy(kind), draws.child("placer"))
     for _ in range(400):
         need = Need(500 * (1 + draws.integer(8)), GIB * (1 + draws.integer(16)), 250 * draws.integer(5))
         with_room = [
@@ -101,7 +101,7 @@ def test_the_vectorised_choice_is_that_of_a_loop_over_hosts(kind):
 
 def test_random_fit_gives_each_host_its_share():
     hosts = _hosts(10)
-    policy, allowed = policy_from("random"), np.ones(10, dtype=np.bool_)
+    policy, allowed = resolve_policy("random"), np.ones(10, dtype=np.bool_)
     found = [policy.choose(hosts, Need(1, 1), allowed, (n + 0.5) / 1000) for n in range(1000)]
     assert np.bincount(found).tolist() == [100] * 10
 
@@ -129,7 +129,7 @@ def test_fragmentation_gradient_descent_is_that_of_a_loop_over_hosts_gpus_and_re
     expected = {Need(4000, GIB, 500): 5, Need(1000, GIB, 1000): 3, Need(8000, 2 * GIB, 2000): 1, Need(2000, GIB): 2}
     hosts = _hosts(12, gpus=4)
     hosts.expect(expected)
-    policy = policy_from({"kind": "fragmentation", "coverage": 1})
+    policy = resolve_policy({"kind": "fragmentation", "coverage": 1})
     draws = Simulation(seed=5).stream("needs")
     kinds = [*expected, Need(3000, 4 * GIB, 300)]
     for _ in range(120):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import GIB, Simulation
-from feitian_sim.services.ecs.placement import Capacity, HostTable, Need, PlacementGroup, Placer, policy_from
+from feitian_sim.services.ecs.placement import Capacity, HostTable, Need, PlacementGroup, Placer, resolve_policy
 
 _SMALL = Need(1000, GIB)
 
@@ -18,7 +18,7 @@ def _hosts(count=8, per_rack=4, oversubscription=1.0, cores=8):
 
 
 def _placer(hosts, policy="best-fit"):
-    return Placer(hosts, policy_from(policy), Simulation(seed=1).stream("placement"))
+    return Placer(hosts, resolve_policy(policy), Simulation(seed=1).stream("placement"))
 
 
 def _place(placer, count, need=_SMALL, group=None):

@@ -34,7 +34,7 @@ class Oracle:
         for fact in reported:
             self.now_ns += _STEP_NS
             for invariant in self.invariants:
-                subscribe: Callable[[int, Any], None] | None = invariant.subscriptions().get(fact.kind)
+                subscribe: Callable[[int, Any], None] | None = invariant.build_subscriptions().get(fact.kind)
                 if subscribe is not None:
                     subscribe(self.now_ns, fact)
         return self.invariants[-1].evaluated

@@ -83,13 +83,13 @@ def test_when_a_host_dies_its_instances_start_elsewhere_with_their_disks():
     harness = EcsHarness()
     user = harness.user()
     (name,) = harness.do(user.run("g-large", disks=[(GIB, "")]))
-    disk = harness.guest(name).disk("vdb")
+    disk = harness.guest(name).get_disk("vdb")
     harness.do(disk.write(0, 8192, (b"one", b"two")), disk.flush())
     host = harness.host_of(name)
     harness.crash(host)
     harness.run(60)
     assert harness.host_of(name) != host
-    assert harness.do(harness.guest(name).disk("vdb").read(0, 8192)) == [(b"one", b"two")]
+    assert harness.do(harness.guest(name).get_disk("vdb").read(0, 8192)) == [(b"one", b"two")]
     (recovered,) = harness.facts("ecs.instance_recovered")
     assert recovered["instance"] == name
 
@@ -109,7 +109,7 @@ def test_the_next_master_continues_with_all_instances():
 def test_a_security_group_decides_who_reaches_a_port(harness):
     """The port asks for its group's permission besides that of the message; one capability has to grant both."""
     (name,) = harness.do(harness.user().run("t-small", security_group="database"))
-    port = harness.guest(name).endpoint(3306)
+    port = harness.guest(name).open_endpoint(3306)
     port.serve(Text, lambda call: call.reply(call.message), Need("read", "pangu://cell/shop"))
 
     ports = count(50_000)
@@ -117,8 +117,8 @@ def test_a_security_group_decides_who_reaches_a_port(harness):
     def answer_to(subject: str, *resources: str) -> str:
         issuer, machine = harness.platform.identities, harness.platform.datacenter.client_machines[0]
         held = issuer.issue(subject, ("pangu://cell/shop", *resources), ("read",))
-        credential = Credential(subject, held.grant.expires_ns, lambda: (issuer.key_of(subject), (held,)))
-        caller = harness.platform.kuafu.endpoint(harness.sim.owner(subject), machine, next(ports), credential)
+        credential = Credential(subject, held.grant.expires_ns, lambda: (issuer.derive_key_pair(subject), (held,)))
+        caller = harness.platform.kuafu.open_endpoint(harness.sim.owner(subject), machine, next(ports), credential)
         received = []
         caller.call(port.address, Text("hello"), SECOND, received.append, received.append)
         harness.run(1)
@@ -165,6 +165,6 @@ def test_another_users_instance_is_not_found_and_a_foreign_capability_forbidden(
     (name,) = harness.do(harness.user().run("t-small"))
     assert harness.do(harness.user("bob").change(name, "stop")) == ["InvalidInstanceId.NotFound"]
     machine = harness.platform.datacenter.client_machines[0]
-    narrow = harness.platform.identities.operator()
+    narrow = harness.platform.identities.issue_for_operator()
     stranger = harness.cell.client(machine, "ann", name="stranger", credential=narrow)
     assert harness.do(stranger.change(name, "stop")) == ["Forbidden.RAM"]

@@ -65,13 +65,13 @@ def test_the_instance_continues_computing_and_writing_where_it_was():
     guest, ended = harness.guest(name), []
     guest.compute(30 * 10**9, lambda: ended.append(harness.sim.now))
     started_ns = harness.sim.now
-    harness.do(guest.disk("vda").write(0, 4096, (b"before",)))
+    harness.do(guest.get_disk("vda").write(0, 4096, (b"before",)))
     source = harness.host_of(name)
     (target,) = harness.do(user.migrate(name))
     assert harness.host_of(name) == target != source
     assert harness.guest(name) is guest
     assert guest.boot == 1
-    assert harness.do(guest.disk("vda").read(0, 4096)) == [(b"before",)]
+    assert harness.do(guest.get_disk("vda").read(0, 4096)) == [(b"before",)]
     harness.run(60)
     (moved,) = harness.facts("ecs.migrated")
     assert (ended[0] - started_ns) / 1e9 == pytest.approx(30 + moved["downtime_s"], abs=0.01)
@@ -105,11 +105,11 @@ def test_a_host_is_emptied_before_its_process_is_stopped():
     names = harness.do(*(user.run("t-small") for _ in range(3)))
     host = harness.host_of(names[0])
     emptied: list[float] = []
-    operator = harness.platform.kuafu.endpoint(
+    operator = harness.platform.kuafu.open_endpoint(
         harness.sim.owner("operator"),
         harness.platform.datacenter.machines[0],
         9_999,
-        harness.platform.identities.operator(),
+        harness.platform.identities.issue_for_operator(),
     )
     harness.cell._context.vacating["ecs.host"](operator, host, False, lambda: emptied.append(harness.sim.now))
     harness.run(60)

@@ -40,7 +40,7 @@ def packed(folder: Path, content: str, machines: int = 1, seed: int = 1, **optio
     (running,) = started(DataCenter(sim, cluster), [PackingLoad.model_validate(load)], base_dir=folder)
     sim.run_until(1)
     assert running.check() == []
-    values = measure(PACKING_METRICS, Tables(tables.columns, duration_s=1))
+    values = measure(PACKING_METRICS, Tables(tables.view_columns, duration_s=1))
     return {name.removeprefix("ecs.packing_"): value for name, value in values.items()}
 
 

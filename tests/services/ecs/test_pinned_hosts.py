@@ -32,7 +32,7 @@ def kill(target: str) -> str:
 )
 def test_a_pinned_instance_returns_with_its_machine(incident: str):
     result = build(load(CASE, [*SHORT, f"faults={incident}"])).run()
-    assert result.tables.column("ecs.instance_running", "host").tolist().count("r2/m0") >= 2
+    assert result.tables.read_column("ecs.instance_running", "host").tolist().count("r2/m0") >= 2
     assert not list_unhealthy(result)
 
 

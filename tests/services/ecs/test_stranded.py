@@ -28,4 +28,4 @@ faults: [{kind: machine-crash, at: 30s, duration: 15s, target: {machine: r0/m0}}
 @pytest.mark.slow
 def test_a_host_that_is_overcommitted_for_a_moment_strands_nothing():
     tables = build(load_text(HOST_AND_MASTER_CRASH)).run().tables
-    assert tables.column("ecs.sampled", "stranded_cores").min() == 0
+    assert tables.read_column("ecs.sampled", "stranded_cores").min() == 0

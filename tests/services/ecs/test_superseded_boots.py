@@ -46,7 +46,7 @@ def _cut_off(harness: InstanceHarness, guest: Guest) -> Callable[[], object]:
 def _can_write(harness: InstanceHarness, guest: Guest, segment: int, value: bytes = b"old") -> bool:
     def write() -> Steps:
         try:
-            yield from guest.disk(SYSTEM_DEVICE).write(segment * _SEGMENT_BYTES, BLOCK_BYTES, [value])
+            yield from guest.get_disk(SYSTEM_DEVICE).write(segment * _SEGMENT_BYTES, BLOCK_BYTES, [value])
         except SimulatedError:
             return False
         return True
@@ -88,7 +88,7 @@ def test_a_superseded_boot_writes_to_no_segment(harness: InstanceHarness, segmen
     assert not _can_write(harness, old, segment)
     assert not old.owner.alive
     assert _can_write(harness, new, segment=1, value=b"new")
-    assert harness.do(new.disk(SYSTEM_DEVICE).read(0, BLOCK_BYTES)) == [(b"old",)]
+    assert harness.do(new.get_disk(SYSTEM_DEVICE).read(0, BLOCK_BYTES)) == [(b"old",)]
 
 
 def test_the_generations_of_the_next_master_are_later(harness: InstanceHarness):
@@ -96,14 +96,14 @@ def test_the_generations_of_the_next_master_are_later(harness: InstanceHarness):
     next(master for master in harness.cell.masters if master.term is not None).daemon.kill()
     harness.pause(old.machine.name)
     harness.wait(2 + _GIVEN_UP_S)
-    assert _guest(harness, old.id).disk(SYSTEM_DEVICE).fence > old.disk(SYSTEM_DEVICE).fence
+    assert _guest(harness, old.id).get_disk(SYSTEM_DEVICE).fence > old.get_disk(SYSTEM_DEVICE).fence
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("segment", [0, 1], ids=["open before", "new"])
 def test_a_deleted_instance_neither_writes_nor_leaves_files(harness: InstanceHarness, segment: int):
     old = _run_apart_from_master(harness)
-    (folder,) = old.disk(SYSTEM_DEVICE).record.files
+    (folder,) = old.get_disk(SYSTEM_DEVICE).record.files
     _cut_off(harness, old)
     harness.do(harness.client.change(old.id, "delete"))
     harness.wait(1)
@@ -132,7 +132,7 @@ def test_a_pinned_instance_runs_until_its_host_returns_and_then_boots_there(harn
     harness.wait(3)
     new = _guest(harness, old.id)
     assert (new.boot, new.machine, old.owner.alive) == (2, old.machine, False)
-    assert harness.do(new.disk(SYSTEM_DEVICE).read(_SEGMENT_BYTES, BLOCK_BYTES)) == [(b"old",)]
+    assert harness.do(new.get_disk(SYSTEM_DEVICE).read(_SEGMENT_BYTES, BLOCK_BYTES)) == [(b"old",)]
 
 
 def test_a_superseded_boot_stops_before_its_room_is_reused():

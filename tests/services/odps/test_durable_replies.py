@@ -20,8 +20,8 @@ from feitian_sim.services.odps.statements import Statements
 def test_a_reply_waits_for_the_pending_writes(text: str):
     waiting: list[Any] = []
     replies: list[object] = []
-    log = SimpleNamespace(all=lambda _: {}, write=lambda _, then=None: waiting.append(then), batch=nullcontext)
-    warehouse: Any = SimpleNamespace(log=log, find=lambda *_: None, tables=lambda _: ())
+    log = SimpleNamespace(get_all=lambda _: {}, write=lambda _, then=None: waiting.append(then), batch_writes=nullcontext)
+    warehouse: Any = SimpleNamespace(log=log, find=lambda *_: None, list_tables=lambda _: ())
     parts: Any = SimpleNamespace(config=OdpsConfig(), compiler=Compiler(OdpsConfig(), {}))
     server: Any = SimpleNamespace(answer=lambda _, message, error: replies.append(message))
     request: Any = SimpleNamespace(message=m.RunStatement("token", "user", "default", text))

@@ -36,7 +36,7 @@ def test_the_load_ends_without_a_lost_server(machine: str, at: str) -> None:
     metrics = platform.run().metrics
     assert ready
     assert platform.facts is not None
-    assert platform.facts.columns("odps.table_changed")["size_bytes"].tolist() == [800_000_000]
+    assert platform.facts.view_columns("odps.table_changed")["size_bytes"].tolist() == [800_000_000]
     assert metrics["pangu.chunks_lost"] == 0
 
 
@@ -60,4 +60,4 @@ faults:
     assert len(ready_s) == 1
     assert 20 < ready_s[0] < 40
     assert platform.facts is not None
-    assert platform.facts.columns("odps.table_changed")["size_bytes"].tolist() == [8000]
+    assert platform.facts.view_columns("odps.table_changed")["size_bytes"].tolist() == [8000]

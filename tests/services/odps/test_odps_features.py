@@ -143,8 +143,8 @@ def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> No
     harness.sim.run_until(harness.sim.now + 5 * SECOND)
     kept, rejected = (f"/odps/default/{row['query']}/" for row in harness.table("odps.query_started"))
     namespace = harness.pangu.masters.core.context.state.namespace
-    assert namespace.names(kept)
-    assert not namespace.names(rejected)
+    assert namespace.list_names(kept)
+    assert not namespace.list_names(rejected)
 
 
 @pytest.mark.slow
@@ -267,7 +267,7 @@ def test_a_query_whose_job_is_submitted_is_known_to_the_next_master(
     log = first.term.warehouse.log._log
     append = log.append
     # The first master's log is slow.
-    monkeypatch.setattr(log, "append", lambda *record: first.process.owner.timer(SECOND, append, *record))
+    monkeypatch.setattr(log, "append", lambda *record: first.process.owner.start_timer(SECOND, append, *record))
     started_ns: list[int] = []
     accepted_ns: list[int] = []
 

@@ -39,10 +39,10 @@ def test_no_statement_fails_while_masters_get_another_version():
     platform = build(load_text(TEXT.replace("CLIENTS", "2") + UPGRADE))
     ran = platform.run()
     assert platform.facts is not None
-    installed = platform.facts.columns("dayu.installed")
+    installed = platform.facts.view_columns("dayu.installed")
     assert installed["role"].tolist().count("odps.master") == 3
     assert ran.metrics["odps.statements_failed_count"] == 0
-    statements = platform.facts.columns("odps.statement")
+    statements = platform.facts.view_columns("odps.statement")
     assert statements["time_s"].max() > installed["time_s"].max(), "queries go on after it"
 
 

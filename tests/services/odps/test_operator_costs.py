@@ -65,7 +65,7 @@ class Planner:
 
     def costs(self, text: str) -> list[StageCost]:
         compiled = self.compile(text)
-        return list(JobBuilder(self.config, ()).costs(compiled.plan, compiled.tables).values())
+        return list(JobBuilder(self.config, ()).estimate_costs(compiled.plan, compiled.tables).values())
 
 
 def sort_ns(rows: float) -> float:
@@ -240,7 +240,7 @@ def run_case(name: str, *overrides: str) -> Any:
 def test_a_map_join_saves_the_shuffle_and_the_sort() -> None:
     """Each of 14 reducers gets 9.29 million rows of 27 bytes, instead of a probe of 75 ns for each."""
     tables = run_case("common-join-cannot-be-chosen", "odps.broadcast_threshold=0B").tables
-    common_s, map_s = tables.column("fuxi.job_ended", "critical_s")
+    common_s, map_s = tables.read_column("fuxi.job_ended", "critical_s")
     rows = 130e6 / 14
     assert common_s - map_s == pytest.approx((rows * (270 + 350 - 75) + sort_ns(rows)) / 1e9, rel=0.03)
     assert list(describe_decisions(tables)) == [
@@ -252,13 +252,13 @@ def test_a_map_join_saves_the_shuffle_and_the_sort() -> None:
 @pytest.mark.slow
 def test_all_pairs_take_hours_and_an_oversized_map_join_fails() -> None:
     tables = run_case("join-costs-no-cpu-or-memory").tables
-    assert tables.column("odps.statement", "load").tolist() == ["equal", "too-large"]
+    assert tables.read_column("odps.statement", "load").tolist() == ["equal", "too-large"]
     assert next(describe_decisions(tables)).text == (
         "fails too-large/q with ODPS-0121095: the map join in stage s2 needs 25.6 GB of memory for 400,000,000 rows "
         "(6.4 GB), and odps.worker.memory is 2.15 GB: raise it, or join on equal keys, without a hint and above "
         "odps.broadcast_threshold"
     )
-    row = measure_whole_run(load_requests(tables).of_load("too-large"))
+    row = measure_whole_run(load_requests(tables).select_load("too-large"))
     assert (row.errors, row.succeeded, row.rate_per_s) == (1, 0, 0)
 
 
@@ -268,7 +268,7 @@ def test_eleven_of_31_partitions_are_read_in_equal_parts() -> None:
     result = run_case("sized-table-has-no-partitions")
     assert result.metrics["odps.read_bytes"] == 110e6 * 92
     assert result.metrics["odps.stored_bytes"] == 310e6 * 92
-    assert result.tables.column("fuxi.job_ended", "critical_s")[0] == pytest.approx(0.47 + 10.12 / 38 * 30, rel=0.01)
+    assert result.tables.read_column("fuxi.job_ended", "critical_s")[0] == pytest.approx(0.47 + 10.12 / 38 * 30, rel=0.01)
     assert list(describe_decisions(result.tables)) == [
         "recent: reads 11 of 31 partitions of orders; instances by stage: 38"
     ]

@@ -25,9 +25,9 @@ from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.parallelism import parallelize
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Table
-from feitian_sim.services.odps.rows import Rows, column_summaries
+from feitian_sim.services.odps.rows import Rows, summarize_columns
 from feitian_sim.services.odps.sql import Query, parse, plan
-from feitian_sim.services.odps.sql.types import arrow_type, type_name
+from feitian_sim.services.odps.sql.types import format_type_name, parse_arrow_type
 from feitian_sim.services.odps.stored_table import StoredTable
 from tests.support.services.tpc_h import queries_of_tpc_h
 
@@ -50,14 +50,16 @@ def _tables(folder: Path, scale: float) -> dict[str, StoredTable]:
     found = {}
     for file in sorted(folder.glob("*.parquet")):
         rows = pq.read_table(file)
-        rows = rows.cast(pa.schema([(column.name, arrow_type(type_name(column.type))) for column in rows.schema]))
+        rows = rows.cast(
+            pa.schema([(column.name, parse_arrow_type(format_type_name(column.type))) for column in rows.schema])
+        )
         name, grows = file.stem, 1.0 if file.stem in ("nation", "region") else scale / _MADE_AT
         figures = []
-        for column, distinct, *rest in column_summaries(rows):
+        for column, distinct, *rest in summarize_columns(rows):
             is_key = column.endswith("key") and "nation" not in column and "region" not in column
             more = grows if is_key or (distinct or 0) > 0.3 * rows.num_rows else 1.0
             figures.append((column, (distinct or 1) * more, *rest))
-        columns = tuple((column.name, type_name(column.type)) for column in rows.schema)
+        columns = tuple((column.name, format_type_name(column.type)) for column in rows.schema)
         table = Table(f"p.{name}", "p", name, columns, (), 0, tuple(figures), has_rows=False)
         size = ("/" + name, int(Rows(rows).size_bytes * grows), int(rows.num_rows * grows))
         found[name] = StoredTable(table, (Partition(f"p.{name}/", table.id, (), (size,)),))
@@ -73,7 +75,7 @@ def _work_s(tables: Mapping[str, StoredTable], texts: list[str]) -> float:
         catalogue = ProjectCatalogue(tables.get, lambda: tuple(tables))
         (query,) = parse(text, catalogue)
         assert isinstance(query, Query)
-        costs = builder.costs(parallelize(plan(query, catalogue), tables, config), tables)
+        costs = builder.estimate_costs(parallelize(plan(query, catalogue), tables, config), tables)
         total_ns += sum(cost.instances * cost.compute_ns for cost in costs.values())
     return total_ns / SECOND
 
@@ -92,7 +94,7 @@ def test_measured_stages_of_tpc_h_run_with_their_times(tmp_path: Path, data_dir:
     platform = build(load_text(_TRACE.replace("FILE", str(tmp_path / "some.json"))))
     platform.run()
     assert platform.facts is not None
-    ended = platform.facts.columns("fuxi.job_ended")
+    ended = platform.facts.view_columns("fuxi.job_ended")
     ran_s = dict(zip(ended["job"].tolist(), ended["ran_s"].tolist(), strict=True))
     work_s = dict(zip(ended["job"].tolist(), ended["work_s"].tolist(), strict=True))
     assert len(ran_s) == len(queries) == 12

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.oss.errors import PRECONDITION_FAILED, OssError
 from feitian_sim.services.oss.index import Index
 from feitian_sim.services.ots.errors import OtsError
@@ -20,7 +20,7 @@ def test_a_put_takes_one_attempt_and_at_most_one_more_for_each_server() -> None:
     client = harness.objects()
     harness.do(client.create_bucket("photos"))
     with patch.object(Index, "_write", autospec=True, side_effect=Index._write) as write:
-        harness.do(*[client.put("photos", "hot", content_of(str(number), 100)) for number in range(40)])
+        harness.do(*[client.put("photos", "hot", create_content(str(number), 100)) for number in range(40)])
     assert 40 < write.call_count <= 40 * (1 + 2)
 
 

@@ -6,7 +6,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from feitian_sim.services.oss.content import Run, concatenate, etag_of, from_record, part_of, size_of, to_records
+from feitian_sim.services.oss.content import (
+    Run,
+    compute_etag,
+    concatenate,
+    from_record,
+    slice_content,
+    sum_content_bytes,
+    to_records,
+)
 
 RUNS = st.builds(Run, st.sampled_from("ab"), st.integers(0, 9), st.integers(1, 9))
 CONTENTS = st.lists(RUNS, max_size=5).map(lambda runs: concatenate([tuple(runs)]))
@@ -21,13 +29,13 @@ def bytes_of(content):
 @given(CONTENTS, CONTENTS, st.integers(0, 50), st.integers(0, 50))
 def test_parts_and_sums_are_those_of_the_bytes(one, other, start, end):
     assert bytes_of(concatenate([one, other])) == bytes_of(one) + bytes_of(other)
-    assert bytes_of(part_of(one, start, end)) == bytes_of(one)[start:end]
-    assert size_of(one) == len(bytes_of(one))
+    assert bytes_of(slice_content(one, start, end)) == bytes_of(one)[start:end]
+    assert sum_content_bytes(one) == len(bytes_of(one))
 
 
 @given(CONTENTS, CONTENTS)
 def test_the_entity_tag_is_the_same_exactly_for_the_same_bytes(one, other):
-    assert (etag_of(one) == etag_of(other)) == (bytes_of(one) == bytes_of(other))
+    assert (compute_etag(one) == compute_etag(other)) == (bytes_of(one) == bytes_of(other))
 
 
 @given(CONTENTS, st.integers(1, 12))

@@ -8,13 +8,13 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.requests import find_requests
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.index import BUCKETS
 from tests.support.services.fake_tables import table_client
 from tests.support.services.oss_harness import OssHarness, code_of
 
-CONTENT = content_of("a", 10)
+CONTENT = create_content("a", 10)
 
 
 def wait(harness: OssHarness, seconds: int):
@@ -25,7 +25,7 @@ def silence_buckets(harness: OssHarness) -> None:
     """Let the table of buckets stop answering, and wait until the server's copies have expired."""
     tables = table_client(harness.sim, harness.partitions, "test")
     schemas = []
-    tables.rows.schema(BUCKETS, schemas.append)
+    tables.rows.fetch_schema(BUCKETS, schemas.append)
     harness.do(wait(harness, 3))
     harness.partitions.silent_prefixes.append(schemas[0].prefix)
 
@@ -59,7 +59,7 @@ def test_reads_of_an_existing_object_wait_once_and_then_continue(harness):
     assert first_s == pytest.approx(2, abs=0.1), "one attempt timeout of the table client"
     # The first refresh fails after 30 s. Reads do not wait for the next refresh either.
     for _ in range(4):
-        info, later_s = time_request(harness, client.head("photos", "a"))
+        info, later_s = time_request(harness, client.head_object("photos", "a"))
         assert info.size_bytes == 10
         assert later_s < 0.1
         harness.do(wait(harness, 15))
@@ -69,7 +69,7 @@ def test_reads_of_an_existing_object_wait_once_and_then_continue(harness):
     "start_request",
     [
         lambda client: client.get("photos", "missing"),
-        lambda client: client.head("photos", "missing"),
+        lambda client: client.head_object("photos", "missing"),
         lambda client: client.list("photos"),
         lambda client: client.copy(("photos", "a"), "photos", "b"),
         lambda client: client.put("photos", "b", CONTENT),
@@ -92,13 +92,13 @@ def test_an_expired_copy_does_not_hide_the_object_of_a_new_bucket_of_the_same_na
     client = harness.objects()
     harness.do(client.create_bucket("photos"))
     # Both servers read the first bucket, but only one server reads the second.
-    harness.do(*(code_of(client.head("photos", "a")) for _ in range(2)))
+    harness.do(*(code_of(client.head_object("photos", "a")) for _ in range(2)))
     harness.do(client.delete_bucket("photos"))
     harness.do(client.create_bucket("photos"))
     harness.do(client.put("photos", "a", CONTENT))
     silence_buckets(harness)
     harness.sim.call_later(5 * SECOND, harness.partitions.silent_prefixes.clear)
-    results = harness.do(*(code_of(client.head("photos", "a")) for _ in range(2)))
+    results = harness.do(*(code_of(client.head_object("photos", "a")) for _ in range(2)))
     assert [info.size_bytes for info in results] == [10, 10]
 
 
@@ -107,7 +107,7 @@ def test_an_expired_copy_does_not_lead_to_a_slow_write_into_a_deleted_bucket(mon
     harness = OssHarness(servers=2)
     client = harness.objects()
     harness.do(client.create_bucket("photos"))
-    harness.do(*(code_of(client.head("photos", "a")) for _ in range(2)))
+    harness.do(*(code_of(client.head_object("photos", "a")) for _ in range(2)))
     write = DataFiles.write
 
     def write_slowly(self: DataFiles, *args, **keys):
@@ -123,7 +123,7 @@ def test_an_expired_copy_does_not_lead_to_a_slow_write_into_a_deleted_bucket(mon
     silence_buckets(harness)
     harness.do(wait(harness, 3))
     harness.sim.call_later(5 * SECOND, harness.partitions.silent_prefixes.clear)
-    assert harness.do(*(code_of(client.head("photos", "a")) for _ in range(2))) == ["NoSuchBucket"] * 2
+    assert harness.do(*(code_of(client.head_object("photos", "a")) for _ in range(2))) == ["NoSuchBucket"] * 2
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from feitian_sim.services.oss.listing import Page
-from feitian_sim.services.oss.names import path_of, row_key
+from feitian_sim.services.oss.names import build_index_path, split_row_key
 from feitian_sim.services.oss.object_rows import Version
 
 NAMES = st.text("ab/é", min_size=1, max_size=6)
@@ -17,15 +17,15 @@ NAMES = st.text("ab/é", min_size=1, max_size=6)
 
 def listed(names, prefix, delimiter, maximum):
     """The entries of all pages, each in its order, and the rows that were read."""
-    rows = sorted(path_of("7", name) for name in names)
+    rows = sorted(build_index_path("7", name) for name in names)
     pages, after, read = [], "", 0
     while True:
-        page = Page(partial(path_of, "7"), prefix, delimiter, after, maximum)
+        page = Page(partial(build_index_path, "7"), prefix, delimiter, after, maximum)
         while not page.is_full:
             wanted = page.wanted
             found = [path for path in rows if page.low <= path < page.high][:wanted]
             read += len(found)
-            page.add([(row_key(path), (Version("null", 0),)) for path in found], is_last=len(found) < wanted)
+            page.add([(split_row_key(path), (Version("null", 0),)) for path in found], is_last=len(found) < wanted)
         shown = page.build_reply()
         pages.append(sorted([*(entry.key for entry in shown.objects), *shown.prefixes], key=str.encode))
         after = shown.next

@@ -50,13 +50,13 @@ def test_objects_are_linearizable_while_servers_and_workers_die() -> None:
         "35s",
     )
     checker = LinearizableObjects()
-    for kind, handler in checker.subscriptions().items():
+    for kind, handler in checker.build_subscriptions().items():
         running.sim.facts.subscribe(kind, handler)
     ran = running.run()
     checker.at_end(running.sim.now)
     assert checker.evaluated == 6
     assert len(checker.history.operations) > 500
-    assert ran.facts.columns("oss.file_rewritten")
+    assert ran.facts.view_columns("oss.file_rewritten")
 
 
 @pytest.mark.slow
@@ -72,7 +72,7 @@ def test_a_log_of_requests_is_replayed_with_its_answers(tmp_path: Path) -> None:
     ]
     (tmp_path / "log.csv").write_text("\n".join(["unix_s,method,object,status,bytes", *rows]) + "\n")
     ran = platform("load: [{kind: object-trace, file: log.csv, time_scale: 0.1}]\n", "15s", tmp_path).run()
-    found = ran.facts.columns("oss.operation")
+    found = ran.facts.view_columns("oss.operation")
     started_s = found["start_s"][-7:]
     assert found["op"][-7:].tolist() == ["get", "head", "get", "get", "head", "get", "get"]
     assert found["error"][-7:].tolist() == ["", "", "NotModified", "NoSuchKey", "", "", ""]

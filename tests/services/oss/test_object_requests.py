@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.services.oss.loads.config import ObjectsLoad
-from feitian_sim.services.oss.loads.object_requests import RequestLog, cosbench_mix, source_of
+from feitian_sim.services.oss.loads.object_requests import RequestLog, create_request_source, read_cosbench_mix
 
 STREAM = Simulation(seed=1).stream("test")
 SPLIT = """
@@ -32,12 +32,12 @@ unix_s,method,object,status,bytes
 
 
 def mix_of(**config):
-    return source_of(ObjectsLoad.model_validate({"kind": "objects", "clients": 1, **config}), None)
+    return create_request_source(ObjectsLoad.model_validate({"kind": "objects", "clients": 1, **config}), None)
 
 
 def initial(source):
     """The size of each initial object, by bucket and name."""
-    buckets = {bucket: source.initial_objects(bucket, STREAM) for bucket in source.buckets}
+    buckets = {bucket: source.draw_initial_objects(bucket, STREAM) for bucket in source.buckets}
     return {(bucket, key(n)): size for bucket, (key, sizes) in buckets.items() for n, size in enumerate(sizes.tolist())}
 
 
@@ -55,7 +55,7 @@ def test_operations_have_their_weights_and_objects_their_sizes():
 def test_a_workload_of_cosbench_keeps_its_ranges(tmp_path):
     path = tmp_path / "split.xml"
     path.write_text(SPLIT)
-    source = cosbench_mix(path)
+    source = read_cosbench_mix(path)
     assert (source.account.rows, source.account.kept) == (3, 2)
     assert len(initial(source)) == 4 * 50
     assert set(initial(source).values()) == {64_000}
@@ -100,7 +100,7 @@ def test_a_log_without_requests_says_why(tmp_path):
 @pytest.mark.data("cosbench")
 @pytest.mark.parametrize("name", ["workload-config", "s3-config-sample", "splitrw", "aliyun-config-sample"])
 def test_published_workloads_are_read(name, data_dir):
-    source = cosbench_mix(data_dir / f"bench_configs/cosbench_{name}.xml")
+    source = read_cosbench_mix(data_dir / f"bench_configs/cosbench_{name}.xml")
     drawn = Counter(source.draw(STREAM).op for _ in range(2000))
     assert abs(drawn["get"] - 1600) < 3 * (2000 * 0.8 * 0.2) ** 0.5
 
@@ -117,7 +117,7 @@ def test_what_is_wrong_with_a_file_is_said(tmp_path):
     path = tmp_path / "empty.xml"
     path.write_text("<workload></workload>")
     with pytest.raises(ScenarioError, match="no work of type prepare"):
-        cosbench_mix(path)
+        read_cosbench_mix(path)
     with pytest.raises(ValueError, match="file gives the mix: leave objects out"):
         mix_of(file="x.xml", objects=3)
     with pytest.raises(ValueError, match="needs a weight above 0"):

@@ -24,13 +24,13 @@ class _Oracle:
     def bucket(self, op: str, error: str = "") -> None:
         self.now_s += 1
         fact = Operation("client", "", f"{op}-bucket", "photos", 0, 0, error)
-        self.invariant.subscriptions()["oss.operation"](self.now_s * SECOND, fact)
+        self.invariant.build_subscriptions()["oss.operation"](self.now_s * SECOND, fact)
 
     def file(self, op: str, path: str, other: str = "") -> None:
         self.records += 1
         for master in ("r0/m0", "r1/m0"):
             fact = RecordChosen(master, self.records, op, path, other, -1, -1)
-            self.invariant.subscriptions()["pangu.record_chosen"](self.now_s * SECOND, fact)
+            self.invariant.build_subscriptions()["pangu.record_chosen"](self.now_s * SECOND, fact)
 
     def end(self, at_s: int) -> int:
         self.invariant.at_end(at_s * SECOND)

@@ -8,7 +8,7 @@ import feitian_sim
 from feitian_sim.authority.credentials import Credential
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.oss.wiring import OssCell
 from tests.support.services.oss_harness import code_of
 
@@ -69,15 +69,15 @@ def test_a_client_may_do_what_its_capability_says():
     ann = cell.client(machine, "ann")
     for bucket in ("photos", "secrets"):
         assert do(ann.create_bucket(bucket)) is None
-        do(ann.put(bucket, "2024/a", content_of("a", 10)))
+        do(ann.put(bucket, "2024/a", create_content("a", 10)))
     capability = issuer.issue("user:bob", ["oss://cell/photos/2024/**"], ["read", "write"])
-    made = issuer.key_of("user:bob"), (capability,)
+    made = issuer.derive_key_pair("user:bob"), (capability,)
     bob = cell.client(machine, "bob", credential=Credential("user:bob", capability.grant.expires_ns, lambda: made))
-    assert do(bob.get("photos", "2024/a")).content == content_of("a", 10)
-    assert do(bob.put("photos", "2024/b", content_of("b", 10))).size_bytes == 10
+    assert do(bob.get("photos", "2024/a")).content == create_content("a", 10)
+    assert do(bob.put("photos", "2024/b", create_content("b", 10))).size_bytes == 10
     for steps in (
         bob.get("secrets", "2024/a"),
-        bob.put("photos", "2023/a", content_of("a", 10)),
+        bob.put("photos", "2023/a", create_content("a", 10)),
         bob.delete("photos", "2024/a"),
         bob.copy(("secrets", "2024/a"), "photos", "2024/c"),
         bob.list("photos"),

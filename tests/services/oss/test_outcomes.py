@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load_text
-from feitian_sim.services.oss.content import content_of, etag_of
+from feitian_sim.services.oss.content import compute_etag, create_content
 from feitian_sim.services.oss.index import BUCKETS
 from feitian_sim.services.oss.messages import PartInfo
 from feitian_sim.services.oss.objects import Objects
@@ -17,7 +17,7 @@ from feitian_sim.services.oss.space import Space
 from tests.support.services.fake_tables import table_client
 from tests.support.services.oss_harness import OssHarness, code_of
 
-CONTENT = content_of("one", 1000)
+CONTENT = create_content("one", 1000)
 
 
 @pytest.fixture
@@ -41,7 +41,7 @@ def test_a_completion_fails_if_another_one_has_discarded_its_parts(harness):
     client = harness.objects()
     (upload,) = harness.do(client.initiate_upload("films", "a"))
     kept, discarded = harness.do(
-        *(client.upload_part("films", "a", upload, number, client.new_content(9)) for number in (1, 2))
+        *(client.upload_part("films", "a", upload, number, client.create_content(9)) for number in (1, 2))
     )
     harness.do(client.complete_upload("films", "a", upload, [kept]))
     assert harness.do(code_of(client.complete_upload("films", "a", upload, [discarded]))) == ["NoSuchUpload"]
@@ -58,11 +58,11 @@ def test_a_late_attempt_does_not_revive_an_aborted_upload(harness):
 def test_a_rejected_completion_is_not_applied_by_a_late_attempt(harness):
     client = harness.objects()
     (upload,) = harness.do(client.initiate_upload("films", "a"))
-    parts = [PartInfo(1, etag_of(CONTENT))]
+    parts = [PartInfo(1, compute_etag(CONTENT))]
     assert harness.do(code_of(attempt(harness).complete_upload("films", "a", upload, parts))) == ["InvalidPart"]
     harness.do(client.upload_part("films", "a", upload, 1, CONTENT))
     harness.do(code_of(attempt(harness).complete_upload("films", "a", upload, parts)))
-    assert harness.do(code_of(client.head("films", "a"))) == ["NoSuchKey"]
+    assert harness.do(code_of(client.head_object("films", "a"))) == ["NoSuchKey"]
     harness.do(client.complete_upload("films", "a", upload, parts))
 
 
@@ -77,7 +77,7 @@ def test_a_write_that_a_closed_bucket_has_rejected_is_not_applied_by_a_late_atte
     assert harness.do(code_of(attempt(harness).put("films", "a", CONTENT))) == ["OperationAborted"]
     close_bucket(harness, 0)
     harness.do(code_of(attempt(harness).put("films", "a", CONTENT)))
-    assert harness.do(code_of(harness.objects().head("films", "a"))) == ["NoSuchKey"]
+    assert harness.do(code_of(harness.objects().head_object("films", "a"))) == ["NoSuchKey"]
 
 
 def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatch):

@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.services.oss.content import part_of
+from feitian_sim.services.oss.content import slice_content
 from feitian_sim.services.oss.wiring import OssCell
 
 pytestmark = pytest.mark.slow
@@ -48,7 +48,7 @@ class Store:
 
     def space(self) -> tuple[int, int]:
         self.cell.use.sample()
-        columns = self.platform.facts.columns("oss.space")
+        columns = self.platform.facts.view_columns("oss.space")
         return columns["stored_bytes"][-1], columns["live_bytes"][-1]
 
 
@@ -58,15 +58,15 @@ def test_they_are_listed_and_read_like_written_objects():
     listed = store.do(client.list("small-0", after="00000016")).objects
     assert [(info.key, info.size_bytes) for info in listed] == [(f"{number:08}", 50_000) for number in (17, 18, 19)]
     for bucket in ("small-0", "large-0"):
-        content = store.cell.preloaded.content(bucket, "00000001")
+        content = store.cell.preloaded.find_content(bucket, "00000001")
         written = store.do(client.put(bucket, "written", content))
         store.do(client.copy((bucket, "00000001"), bucket, "copy"))
         for key in ("00000001", "copy"):
             got = store.do(client.get(bucket, key))
             assert (got.content, got.info.etag) == (content, written.etag)
-        assert store.do(client.get(bucket, "00000001", 7, 1007)).content == part_of(content, 7, 1007)
+        assert store.do(client.get(bucket, "00000001", 7, 1007)).content == slice_content(content, 7, 1007)
     pangu = store.platform.cell(PanguCell)
-    assert len(pangu.masters.core.context.state.namespace.names("/dataset/")) == 2, "only the user's two files"
+    assert len(pangu.masters.core.context.state.namespace.list_names("/dataset/")) == 2, "only the user's two files"
 
 
 def test_the_invariants_hold_while_servers_die_and_shared_files_are_rewritten():
@@ -87,7 +87,7 @@ check: {}
 """
         )
     ).run()
-    assert any(file.startswith("/dataset/") for file in ran.facts.columns("oss.file_rewritten")["file"])
+    assert any(file.startswith("/dataset/") for file in ran.facts.view_columns("oss.file_rewritten")["file"])
 
 
 def test_their_space_is_reclaimed():
@@ -98,8 +98,8 @@ def test_their_space_is_reclaimed():
         store.do(store.client.delete("small-0", f"{number:08}"))
     store.do(store.client.put("large-0", "00000000", ()))
     store.wait(5)
-    assert store.platform.facts.columns("oss.file_rewritten")["live_bytes"].tolist() == [200_000]
+    assert store.platform.facts.view_columns("oss.file_rewritten")["live_bytes"].tolist() == [200_000]
     assert store.space() == (20_700_000, 20_700_000)
-    assert store.do(store.client.get("small-0", "00000018")).content == store.cell.preloaded.content(
+    assert store.do(store.client.get("small-0", "00000018")).content == store.cell.preloaded.find_content(
         "small-0", "00000018"
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from tests.support.services.oss_harness import OssHarness, code_of
 
 MIB = 1 << 20
@@ -42,10 +42,10 @@ def _sizes(harness):
 def test_small_objects_share_files_and_large_ones_do_not():
     harness = harness_of()
     client = harness.objects()
-    harness.do(*(client.put("photos", f"{number}", content_of("a", 1000)) for number in range(100)))
+    harness.do(*(client.put("photos", f"{number}", create_content("a", 1000)) for number in range(100)))
     # One for each server.
     assert len(harness.files()) == 2
-    harness.do(*(client.put("photos", f"large {number}", content_of("a", 2 * MIB)) for number in range(3)))
+    harness.do(*(client.put("photos", f"large {number}", create_content("a", 2 * MIB)) for number in range(3)))
     assert len(harness.files()) == 5
 
 
@@ -54,7 +54,7 @@ def test_a_shared_file_is_rewritten_when_less_than_half_of_it_is_left():
     harness = harness_of()
     client = harness.objects()
     sizes = [50_000 + number for number in range(400)]
-    harness.do(*(client.put("photos", f"{n:03}", content_of(f"{n}", size)) for n, size in enumerate(sizes)))
+    harness.do(*(client.put("photos", f"{n:03}", create_content(f"{n}", size)) for n, size in enumerate(sizes)))
     before = harness.files()
     kept = range(0, 400, 5)
     harness.do(*(client.delete("photos", f"{n:03}") for n in range(400) if n not in kept))
@@ -63,7 +63,7 @@ def test_a_shared_file_is_rewritten_when_less_than_half_of_it_is_left():
     assert not set(before) & set(harness.files())
     assert living <= stored_bytes(harness) <= 2 * living
     got = harness.do(*(client.get("photos", f"{n:03}") for n in kept))
-    assert [result.content for result in got] == [content_of(f"{n}", sizes[n]) for n in kept]
+    assert [result.content for result in got] == [create_content(f"{n}", sizes[n]) for n in kept]
     harness.do(*(client.delete("photos", f"{n:03}") for n in kept))
     wait(harness, 120)
     assert harness.files() == []
@@ -75,12 +75,12 @@ def test_an_object_is_read_while_its_file_is_rewritten():
     """A hundred reads of each of ten objects, whose neighbours are deleted."""
     harness = harness_of()
     client = harness.objects()
-    harness.do(*(client.put("photos", f"{n:03}", content_of(f"{n}", 50_000)) for n in range(200)))
+    harness.do(*(client.put("photos", f"{n:03}", create_content(f"{n}", 50_000)) for n in range(200)))
 
     def read(name):
         for _ in range(100):
             got = yield from client.get("photos", name)
-            assert got.content == content_of(str(int(name)), 50_000)
+            assert got.content == create_content(str(int(name)), 50_000)
             yield harness.sim.timeout(SECOND // 5)
 
     deletions = (client.delete("photos", f"{n:03}") for n in range(200) if n % 20)
@@ -92,7 +92,7 @@ def test_an_overwritten_object_gives_its_old_bytes_back():
     harness = harness_of()
     client = harness.objects()
     for number in range(5):
-        harness.do(client.put("photos", "a", content_of(f"{number}", 3 * MIB)))
+        harness.do(client.put("photos", "a", create_content(f"{number}", 3 * MIB)))
     wait(harness, 30)
     assert stored_bytes(harness) == 3 * MIB
     harness.use.sample()
@@ -110,7 +110,7 @@ def test_what_dead_servers_have_left_is_collected(size_bytes):
     def write(name):
         client = harness.objects()
         for number in range(12):
-            content = content_of(f"{name} {number}", size_bytes)
+            content = create_content(f"{name} {number}", size_bytes)
             outcomes = known.setdefault(name, [])
             result = yield from code_of(client.put("photos", name, content))
             if isinstance(result, str):

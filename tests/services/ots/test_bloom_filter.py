@@ -6,14 +6,14 @@ from math import exp
 
 import pytest
 
-from feitian_sim.services.ots.partition.bloom_filter import BloomFilter, key_hash
+from feitian_sim.services.ots.partition.bloom_filter import BloomFilter, hash_key
 
 KEYS = 100_000
 
 
 def hashes(prefix):
     """Hashes of so many keys."""
-    return [key_hash(b"%s%d" % (prefix, number)) for number in range(KEYS)]
+    return [hash_key(b"%s%d" % (prefix, number)) for number in range(KEYS)]
 
 
 @pytest.mark.slow

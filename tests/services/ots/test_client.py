@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import SECOND, FactTables, Simulation
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
-from feitian_sim.services.ots.keys import encode_key, table_prefix
+from feitian_sim.services.ots.keys import encode_key, encode_table_prefix
 from feitian_sim.services.ots.messages import Condition, ReadRows, ScanRows, WriteRows
 from feitian_sim.services.ots.row_requests import RowWrite
 from tests.support.services.fake_tables import FakePartitions, table_client
@@ -33,7 +33,7 @@ class Harness:
 
     def key(self, *values: str | int) -> bytes:
         """A key of the table as bytes."""
-        return encode_key(table_prefix("orders"), values)
+        return encode_key(encode_table_prefix("orders"), values)
 
     def do(self, *steps: Generator[Any, Any, Any]) -> Any:
         """Run operations side by side; the result of the last."""
@@ -50,7 +50,7 @@ class Harness:
 
     def errors(self) -> list[tuple[str, str, int]]:
         """The table of errors: operation, code, rows."""
-        columns = self.tables.columns("ots.error")
+        columns = self.tables.view_columns("ots.error")
         return list(zip(*(columns[name].tolist() for name in ("op", "code", "rows")), strict=True)) if columns else []
 
     def fill(self, customers: str, count: int = 2) -> None:
@@ -157,7 +157,7 @@ def test_tables_are_created_listed_described_and_deleted(harness: Harness) -> No
     harness.do(write_late(), client.delete_table("orders"))
     assert harness.do(client.list_tables()) == ["carts"]
     assert with_rows - len(harness.partitions.rows) == 180
-    assert harness.tables.columns("ots.table_deleted")["rows"].tolist() == [181]
+    assert harness.tables.view_columns("ots.table_deleted")["rows"].tolist() == [181]
     assert harness.code(late.put("orders", ("late", 1), {"n": 1})) == "OTSObjectNotExist"
 
 
@@ -324,7 +324,7 @@ def test_an_operation_ends_by_its_callers_deadline(is_cached: bool) -> None:
     harness.partitions.silent = True
     for operation, arguments in (("get", [("a", 1)]), ("put", [("a", 1), {}]), ("scan", [(), ()])):
         until_ns = harness.sim.now + 2 * SECOND
-        assert harness.code(getattr(client.until(until_ns), operation)("orders", *arguments)) == "OTSTimeout"
+        assert harness.code(getattr(client.limit_to_deadline(until_ns), operation)("orders", *arguments)) == "OTSTimeout"
         assert harness.sim.now == until_ns
 
 

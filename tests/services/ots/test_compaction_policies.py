@@ -37,7 +37,7 @@ def test_tiered_writes_each_byte_once_in_each_level(runs, levels):
     for _ in range(runs**levels):
         partition.flush(1000)
     assert partition.amplification == levels + 1
-    assert partition.level_bytes()[:-1] == [0] * levels
+    assert partition.sum_level_bytes()[:-1] == [0] * levels
 
 
 @pytest.mark.slow
@@ -48,7 +48,7 @@ def test_levelled_writes_as_much_as_its_levels_and_factor_say():
     for _ in range(444):
         partition.flush(200)
     assert 12 / 33 * 23 < partition.amplification < 23
-    _, level1, level2, level3 = partition.level_bytes()
+    _, level1, level2, level3 = partition.sum_level_bytes()
     assert level1 <= 800
     assert level2 <= 8000
     assert level3 > 60_000
@@ -62,7 +62,7 @@ def test_levelled_takes_the_space_of_its_closed_form(memtables, published):
     partition = ModelPartition(LevelledCompaction(level0_files=1, level1="1kB", factor=10), file_bytes=200)
     for _ in range(memtables):
         partition.flush(200)
-    levels = partition.level_bytes()
+    levels = partition.sum_level_bytes()
     assert levels[:-1] == [0, 1000, 10_000]
     assert sum(levels) / levels[-1] == pytest.approx(published, abs=0.006)
 

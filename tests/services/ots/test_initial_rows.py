@@ -25,16 +25,16 @@ class Squares:
         """The key of a row."""
         return b"%06d" % (3 * number)
 
-    def rows_before(self, key):
+    def count_rows_before(self, key):
         """The number of rows before a key."""
         return bisect_left(range(self.count), key, key=self.key)
 
-    def row(self, number):
+    def build_row(self, number):
         """A row."""
         return {"square": number * number}
 
 
-ALL = [(Squares().key(number), Squares().row(number)) for number in range(Squares.count)]
+ALL = [(Squares().key(number), Squares().build_row(number)) for number in range(Squares.count)]
 MIDDLE = ALL[2000][0]
 
 

@@ -13,7 +13,7 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
-from feitian_sim.services.ots.records import first_cell, record_name
+from feitian_sim.services.ots.records import build_initial_cell, record_name
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.wiring import OtsCell
 
@@ -38,7 +38,7 @@ def shop() -> Platform:
 def client(platform: Platform, credential: Any, port: int = 123) -> TableClient:
     """A client with this credential, on a machine of its own."""
     machine = platform.datacenter.client_machines[1]
-    endpoint = platform.kuafu.endpoint(platform.sim.owner(f"client-{port}"), machine, port, credential)
+    endpoint = platform.kuafu.open_endpoint(platform.sim.owner(f"client-{port}"), machine, port, credential)
     return platform.cell(OtsCell).client(endpoint)
 
 
@@ -53,7 +53,7 @@ def do(platform: Platform, steps: Generator[Any, Any, Any]) -> Any:
 @pytest.mark.slow
 def test_rows_are_written_read_and_scanned_over_partitions(shop: Platform) -> None:
     """Those of a table that is created, and those that were there at the start."""
-    tables = client(shop, shop.identities.user("ann"))
+    tables = client(shop, shop.identities.issue_for_user("ann"))
     do(shop, tables.create_table("orders", {"customer": "string", "number": "integer"}))
     writes = [RowWrite("put", (letter, number), {"n": number}) for letter in "abc" for number in (2, -1)]
     assert do(shop, tables.write_batch("orders", writes)) == [""] * 6
@@ -62,18 +62,20 @@ def test_rows_are_written_read_and_scanned_over_partitions(shop: Platform) -> No
     assert do(shop, tables.list_tables()) == ["orders", "usertable"]
     records = do(shop, tables.scan("usertable", (), ()))
     assert [key for (key,), _ in records] == sorted(record_name(number) for number in range(3000))
-    assert records[7][1]["field9"] == first_cell(str(records[7][0][0]), 100)
+    assert records[7][1]["field9"] == build_initial_cell(str(records[7][0][0]), 100)
 
 
 @pytest.mark.slow
 def test_a_client_may_do_what_its_capability_says(shop: Platform) -> None:
     """The worker rejects everything else: writes with a right to read, and other tables."""
     issuer = shop.identities
-    do(shop, client(shop, issuer.user("ann"), 1).create_table("secrets", {"id": "string"}))
+    do(shop, client(shop, issuer.issue_for_user("ann"), 1).create_table("secrets", {"id": "string"}))
     subject = "user:bob"
     capability = issuer.issue(subject, ["ots://cell/shop/usertable"], ["read"])
     bob = client(
-        shop, Credential(subject, capability.grant.expires_ns, lambda: (issuer.key_of(subject), (capability,))), 2
+        shop,
+        Credential(subject, capability.grant.expires_ns, lambda: (issuer.derive_key_pair(subject), (capability,))),
+        2,
     )
     row = do(shop, bob.get("usertable", (record_name(0),)))
     assert row is not None

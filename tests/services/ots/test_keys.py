@@ -10,10 +10,10 @@ from hypothesis import strategies as some
 
 from feitian_sim.services.ots.keys import (
     decode_key,
+    decode_table_name,
     encode_key,
-    first_column,
-    table_of,
-    table_prefix,
+    encode_table_prefix,
+    truncate_to_first_column,
 )
 
 _OF_TYPE: dict[str, Any] = {
@@ -22,7 +22,7 @@ _OF_TYPE: dict[str, Any] = {
     "string": some.text(some.one_of(some.sampled_from("\0\1ab"), some.characters(codec="utf-8")), max_size=4),
     "binary": some.binary(max_size=1) | some.lists(some.sampled_from([0, 1, 2, 3, 254, 255]), max_size=4).map(bytes),
 }
-_TABLE = table_prefix("orders", 256)
+_TABLE = encode_table_prefix("orders", 256)
 _SCHEMAS = some.lists(some.sampled_from(sorted(_OF_TYPE)), min_size=1, max_size=4)
 
 
@@ -46,7 +46,7 @@ def test_a_key_reports_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tu
     """Without a schema."""
     key = encode_key(_TABLE, keys[0])
     assert decode_key(key) == keys[0]
-    assert table_of(key) == "orders"
+    assert decode_table_name(key) == "orders"
 
 
 @pytest.mark.slow
@@ -54,15 +54,15 @@ def test_a_key_reports_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tu
 def test_keys_with_the_same_first_column_are_together(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """They lie between that column alone and the next one, where a partition may start."""
     first, second = (encode_key(_TABLE, key) for key in keys)
-    assert first_column(first) == encode_key(_TABLE, keys[0][:1])
-    assert (first_column(first) == first_column(second)) == (keys[0][0] == keys[1][0])
-    assert first.startswith(first_column(first))
+    assert truncate_to_first_column(first) == encode_key(_TABLE, keys[0][:1])
+    assert (truncate_to_first_column(first) == truncate_to_first_column(second)) == (keys[0][0] == keys[1][0])
+    assert first.startswith(truncate_to_first_column(first))
 
 
 def test_a_table_has_its_own_range_of_keys() -> None:
     """Also beside a table whose name starts with its name, and a later one of the same name; the catalogue is first."""
     tables = [("", 0), ("a", 0), ("a", 1), ("a", 255), ("a", 256), ("a_", 0), ("ab", 7)]
-    prefixes = [table_prefix(name, number) for name, number in tables]
+    prefixes = [encode_table_prefix(name, number) for name, number in tables]
     for (name, number), prefix, after in zip(tables, prefixes, [*prefixes[1:], b"\xff"], strict=True):
-        assert prefix < encode_key(prefix, ("\U0010ffff",)) < table_prefix(name, number + 1) <= after
-        assert first_column(prefix) == prefix
+        assert prefix < encode_key(prefix, ("\U0010ffff",)) < encode_table_prefix(name, number + 1) <= after
+        assert truncate_to_first_column(prefix) == prefix

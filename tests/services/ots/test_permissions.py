@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from feitian_sim.services.ots.keys import encode_key, table_prefix
+from feitian_sim.services.ots.keys import encode_key, encode_table_prefix
 from feitian_sim.services.ots.messages import ReadRows, ScanRows, Write, WriteRows
 from feitian_sim.zhongkui.resources import Pattern
 
 
 def _key(table: str, *values: str) -> bytes:
-    return encode_key(table_prefix(table), values)
+    return encode_key(encode_table_prefix(table), values)
 
 
 def test_rows_of_one_table_need_a_permission_on_it() -> None:
@@ -17,7 +17,7 @@ def test_rows_of_one_table_need_a_permission_on_it() -> None:
     assert ReadRows((first,)).resource("shop") == "ots://cell/shop/orders"
     writes = (Write("delete", first), Write("delete", second))
     assert WriteRows("1", writes).resource("shop") == "ots://cell/shop/orders"
-    assert ScanRows(first, table_prefix("orders", 1), 1, 1).resource("shop") == "ots://cell/shop/orders"
+    assert ScanRows(first, encode_table_prefix("orders", 1), 1, 1).resource("shop") == "ots://cell/shop/orders"
 
 
 def test_rows_of_several_tables_need_one_on_the_instance() -> None:
@@ -33,5 +33,5 @@ def test_rows_of_several_tables_need_one_on_the_instance() -> None:
 def test_a_row_of_the_catalogue_needs_a_permission_on_its_table() -> None:
     """So whoever may write a table may create and delete it; all tables are listed by those of the instance."""
     assert ReadRows((_key("", "orders"),)).resource("shop") == "ots://cell/shop/orders"
-    assert ScanRows(table_prefix(""), table_prefix("", 1), 1, 1).resource("shop") == "ots://cell/shop/"
+    assert ScanRows(encode_table_prefix(""), encode_table_prefix("", 1), 1, 1).resource("shop") == "ots://cell/shop/"
     assert ReadRows((_key("", "orders"), _key("", "people"))).resource("shop") == "ots://cell/shop/"

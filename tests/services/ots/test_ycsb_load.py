@@ -13,7 +13,7 @@ from feitian_sim.checking.models import Deterministic
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.services.ots.records import first_cell, record_name
+from feitian_sim.services.ots.records import build_initial_cell, record_name
 
 HEAD = """\
 name: ycsb
@@ -50,10 +50,10 @@ def test_each_kind_of_operation_in_its_proportion() -> None:
         "history.returned", lambda _, fact: got.setdefault(ops[fact.client, fact.number], []).append(fact.result)
     )
     ran = running.run()
-    found = Counter(ran.facts.columns("ots.operation")["op"].tolist())
+    found = Counter(ran.facts.view_columns("ots.operation")["op"].tolist())
     assert sum(found.values()) == 2000
     assert {op: count for op, count in found.items() if abs(count - 400) > 80} == {}
-    assert set(ran.facts.columns("ots.operation")["error"]) == {""}
+    assert set(ran.facts.view_columns("ots.operation")["error"]) == {""}
     assert "none" not in got["get"]
     for rows in got["scan"]:
         names = [row.split()[0] for row in rows.split(",")]
@@ -67,10 +67,10 @@ class Record(Deterministic):
     reads = frozenset({"get"})
 
     def __init__(self, name: str) -> None:
-        tag = first_cell(name, 100).tag.hex()
+        tag = build_initial_cell(name, 100).tag.hex()
         self._first = (f"field0:{tag}", f"field1:{tag}")
 
-    def initial(self) -> tuple[str, ...]:
+    def create_initial_state(self) -> tuple[str, ...]:
         return self._first
 
     def apply(self, state: Any, op: str, argument: Any) -> tuple[object, tuple[str, ...]]:
@@ -101,14 +101,14 @@ def test_records_are_linearizable_while_workers_die() -> None:
     def returned(now_ns: int, fact: Any) -> None:
         operation = operations[fact.client, fact.number]
         if fact.outcome == "ok":
-            history.ok(operation, fact.result, now_ns)
+            history.record_ok(operation, fact.result, now_ns)
         elif fact.outcome == "fail":
             history.fail(operation, now_ns)
 
     running.sim.facts.subscribe("history.invoked", invoked)
     running.sim.facts.subscribe("history.returned", returned)
     ran = running.run()
-    assert ran.facts.columns("fuxi.partition_unloaded")["reason"].tolist().count("died") > 1
+    assert ran.facts.view_columns("fuxi.partition_unloaded")["reason"].tolist().count("died") > 1
     verdicts = check_all(history, Record)
     assert sorted(verdict.name for verdict in verdicts) == sorted(record_name(number) for number in range(4))
     assert all(verdict.legal for verdict in verdicts)

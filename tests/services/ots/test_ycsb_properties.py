@@ -10,8 +10,8 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Stream
 from feitian_sim.services.ots.loads.config import CORE, YcsbLoad, read_properties
-from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser, zipf_rank
-from feitian_sim.services.ots.records import fnv_hash
+from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser, compute_zipf_rank
+from feitian_sim.services.ots.records import compute_fnv_hash
 
 
 def _load(**said: Any) -> YcsbLoad:
@@ -25,13 +25,13 @@ def test_core_workloads_are_those_of_the_property_files(name: str, data_dir: Pat
     text = (data_dir / "kv_workloads" / f"ycsb_workload{name}.properties").read_text()
     found = read_properties(name, text)
     assert found.pop("recordcount") == found.pop("operationcount") == 1000
-    assert _load(file="x").properties(found) == _load(workload=name).properties({})
+    assert _load(file="x").resolve_properties(found) == _load(workload=name).resolve_properties({})
 
 
 def test_the_scenario_goes_before_the_file() -> None:
     """As properties on YCSB's command line do."""
     text = "# a comment\n\nrecordcount = 5\nreadproportion=0.5\nupdateproportion=0.5\n"
-    found = _load(file="x", recordcount=7, updateproportion=0.5).properties(read_properties("x", text))
+    found = _load(file="x", recordcount=7, updateproportion=0.5).resolve_properties(read_properties("x", text))
     assert (found.recordcount, found.readproportion, found.updateproportion) == (7, 0, 0.5)
 
 
@@ -64,14 +64,14 @@ def test_wrong_loads_are_rejected(phrase: dict[str, Any]) -> None:
 def test_ranks_follow_zipfs_law() -> None:
     """The first ranks exactly; ranks up to a million have the share that the sum of 1 / n^0.99 gives them."""
     total = 26.46902820178302
-    assert zipf_rank(0.999 / total) == 0
-    assert zipf_rank(1.001 / total) == 1
+    assert compute_zipf_rank(0.999 / total) == 0
+    assert compute_zipf_rank(1.001 / total) == 1
     share, step = 0.0, 0
     for exponent in range(1, 7):
         step, last = 10**exponent, step
         share += sum(1 / rank**0.99 for rank in range(last + 1, step + 1)) / total
         # The closed form is exact at both ends only.
-        assert abs(zipf_rank(share) / step - 1) < 0.25
+        assert abs(compute_zipf_rank(share) / step - 1) < 0.25
 
 
 def _drawn(chooser: RecordChooser, count: int) -> Counter[int]:
@@ -83,7 +83,7 @@ def test_zipfian_scatters_popular_records() -> None:
     """The most popular record is where YCSB's hash of rank 0 puts it, and has 1 / 26.47 of the requests at least."""
     found = _drawn(RecordChooser("zipfian", 1000, 0), 1000)
     ((record, times),) = found.most_common(1)
-    assert record == fnv_hash(0) % 1000
+    assert record == compute_fnv_hash(0) % 1000
     assert 0.034 < times / 20_000 < 0.044
 
 

@@ -33,7 +33,7 @@ def make_harness(**database: Any) -> RdsHarness:
     oss = OssHarness(pangu={"per_rack": 5})
 
     def objects_of(instance: Any) -> ObjectClient:
-        endpoint = instance.endpoint(3307)
+        endpoint = instance.open_endpoint(3307)
         return ObjectClient(endpoint, Servers(oss), oss.oss.client, name=f"{instance.id}.{instance.label}")
 
     backup = {"every": "1m", "archive_every": "10s"}

@@ -48,4 +48,4 @@ def test_what_is_wrong(rds: str, old: str, new: str, message: str):
 
 def test_the_smallest_flavour_that_is_large_enough_is_taken():
     loaded = load_text(TEXT.replace("RDS", "dataset: {kind: tpcc}, cores: 2, memory: 5GiB"))
-    assert loaded.scenario.rds.databases[0].flavour_in(loaded.scenario.ecs.flavours) == "g-large"
+    assert loaded.scenario.rds.databases[0].choose_flavour(loaded.scenario.ecs.flavours) == "g-large"

@@ -62,7 +62,7 @@ def test_a_fault_of_the_primary_costs_its_lease_and_no_commit(fault: str, overri
     assert 6.6 < result.metrics["rds.failover_s.max"] < 14
     assert result.metrics["rds.lost_transactions_count"] == 0
     assert not list_unhealthy(result)
-    assert len(set(result.tables.column("ecs.instance_running", "host"))) == 3
+    assert len(set(result.tables.read_column("ecs.instance_running", "host"))) == 3
 
 
 @pytest.mark.slow
@@ -70,7 +70,7 @@ def test_a_fault_of_the_primary_costs_its_lease_and_no_commit(fault: str, overri
 def test_a_host_that_also_ran_the_service_master_is_back_soon_after_its_reboot(down_s: int):
     """The next ServiceMaster requests a worker on the crashed host. That request arrives after the reboot."""
     result = run_with(f"machine-crash, duration: {down_s}s", LOCAL, f"duration={down_s + 15}s")
-    assert "lock-lost" in result.tables.column("fuxi.app_master_ended", "reason")
+    assert "lock-lost" in result.tables.read_column("fuxi.app_master_ended", "reason")
     assert not list_unhealthy(result)
 
 
@@ -89,7 +89,7 @@ def test_a_target_names_one_database_of_those_on_a_host():
         "rds.databases[1]={name: other}",
         target="role: rds.primary, database: other",
     )
-    assert result.tables.column("rds.primary_stopped", "database").tolist() == ["other"]
+    assert result.tables.read_column("rds.primary_stopped", "database").tolist() == ["other"]
 
 
 @pytest.mark.slow

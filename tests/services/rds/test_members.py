@@ -244,7 +244,7 @@ def test_redo_of_an_older_primary_is_rejected():
 def request(harness: RdsHarness, address: str, message: Any) -> Any:
     """Send a message as another process would."""
     owner, machine = harness.sim.owner("stranger"), harness.datacenter.machine("r4/m1")
-    endpoint = harness.kuafu.endpoint(owner, machine, 9999, harness.guard.user("stranger"))
+    endpoint = harness.kuafu.open_endpoint(owner, machine, 9999, harness.guard.issue_for_user("stranger"))
     return (yield endpoint.query(address, message, SECOND))
 
 

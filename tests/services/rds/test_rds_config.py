@@ -13,7 +13,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.decisions import Action
 from feitian_sim.services.rds.catch_up import describe_decisions
 from feitian_sim.services.rds.config import RdsConfig
-from feitian_sim.services.rds.instances import instances_of
+from feitian_sim.services.rds.instances import build_member_instances
 from feitian_sim.services.rds.metrics import METRICS
 from feitian_sim.services.rds.outages import list_periods
 from tests.support.services.rds_harness import RdsHarness
@@ -25,7 +25,7 @@ def config(*databases: dict[str, Any]) -> RdsConfig:
 
 def test_a_database_needs_an_instance_for_each_member_on_different_racks():
     (database,) = config({"name": "orders", "replicas": 2, "log_disk": True, "cores": 8}).databases
-    instances = instances_of(database)
+    instances = build_member_instances(database)
     assert [(instance.name, instance.settings.is_replica) for instance in instances] == [
         ("orders-1", False),
         ("orders-2", False),
@@ -71,10 +71,10 @@ def test_metrics_report_a_failover_part_by_part_and_the_longest_pause():
     assert working.processed
     for probe in harness.sim.probes:
         probe()
-    tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
+    tables = Tables(harness.tables.view_columns, duration_s=harness.sim.now / SECOND)
     found: dict[str, float] = {}
     for metric in METRICS:
-        found |= metric.values(tables)
+        found |= metric.measure_values(tables)
     assert 3 < found["rds.failover_s.max"] < 7
     parts = found["rds.failover_lease_s.max"] + found["rds.failover_promotion_s.max"]
     assert parts == pytest.approx(found["rds.failover_s.max"])
@@ -107,12 +107,12 @@ def test_an_outage_lasts_until_a_member_may_serve(may_lose: bool, returns: bool)
 
 
 def _list_periods(harness: RdsHarness, state: str) -> list[Period]:
-    tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
+    tables = Tables(harness.tables.view_columns, duration_s=harness.sim.now / SECOND)
     return [period for period in list_periods(tables) if period.state == state]
 
 
 def _list_actions(harness: RdsHarness) -> list[Action]:
-    tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
+    tables = Tables(harness.tables.view_columns, duration_s=harness.sim.now / SECOND)
     return [entry for entry in describe_decisions(tables) if isinstance(entry, Action)]
 
 
@@ -157,6 +157,6 @@ def test_transactions_that_an_allowed_take_over_has_lost_are_counted():
     harness.boot("db-2")
     harness.run(20)
     assert harness.primary == "db-2"
-    tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
+    tables = Tables(harness.tables.view_columns, duration_s=harness.sim.now / SECOND)
     (lost,) = [metric.compute(tables) for metric in METRICS if metric.id == "rds.lost_transactions_count"]
     assert lost == 7

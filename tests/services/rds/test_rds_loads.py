@@ -135,5 +135,5 @@ def test_inserted_rows_cross_the_clients_nic():
     client, center = harness.client(), harness.cell.context.datacenter
     harness.do(client.transaction(lambda t: t.do(*(Insert("wide", (key,), {}) for key in range(40)))))
     machine = client._endpoint.machine
-    sent_ns, _, _ = center.network.messenger.busy_ns(machine)
+    sent_ns, _, _ = center.network.messenger.get_busy_ns(machine)
     assert sent_ns / 1e9 * machine.config.nic / 8 > 40 * 4000

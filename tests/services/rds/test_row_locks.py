@@ -21,7 +21,7 @@ class Transaction:
 def test_the_queue_for_one_row_is_not_searched_for_each_arrival() -> None:
     locks = RowLocks()
     locks.take(Transaction(0), "hot", exclusive=True)
-    with patch.object(locks, "blockers", wraps=locks.blockers) as blockers:
+    with patch.object(locks, "list_blockers", wraps=locks.list_blockers) as blockers:
         for transaction in map(Transaction, range(1, 50)):
             locks.take(transaction, f"own-{transaction.number}", exclusive=True)
             locks.wait(Request(transaction, "hot", exclusive=True, granted=noop))
@@ -41,7 +41,9 @@ def test_there_is_a_victim_exactly_if_the_waits_form_a_cycle() -> None:
             locks.release(transaction)
         elif transaction.number not in locks._waiting and not locks.take(transaction, row, exclusive):
             locks.wait(Request(transaction, row, exclusive, noop))
-            waits = nx.DiGraph({request.holder: list(locks.blockers(request)) for request in locks._waiting.values()})
+            waits = nx.DiGraph(
+                {request.holder: list(locks.list_blockers(request)) for request in locks._waiting.values()}
+            )
             has_victim = locks.choose_victim(transaction) is not None
             assert has_victim != nx.is_directed_acyclic_graph(waits)
             if has_victim:

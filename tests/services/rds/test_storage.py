@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.services.rds.config import StorageConfig
 from feitian_sim.services.rds.engine.disk import Disk, DiskClosed
-from feitian_sim.services.rds.engine.redo import BatchReader, Redo, batch_blocks
+from feitian_sim.services.rds.engine.redo import BatchReader, Redo, encode_batch
 from feitian_sim.services.rds.engine.storage import Storage
 from feitian_sim.services.rds.engine.tables import Table
 from tests.support.fake_disk import FakeBlockFile
@@ -25,7 +25,7 @@ class Numbers:
     def key(self, number: int) -> tuple[int, ...]:
         return (number,)
 
-    def row(self, key: tuple[int, ...]) -> dict[str, int]:
+    def build_row(self, key: tuple[int, ...]) -> dict[str, int]:
         return {"v": key[0] ** 2}
 
 
@@ -62,7 +62,7 @@ class StorageHarness:
         found: dict[Any, Any] = {}
         low: tuple[Any, ...] = ()
         while True:
-            part = self.do(self.storage.when_ready(lambda low=low: self.storage.scan(table, low, (), 500)))
+            part = self.do(self.storage.run_fetching_pages(lambda low=low: self.storage.scan(table, low, (), 500)))
             found.update(part)
             if len(part) < 500:
                 return found
@@ -133,7 +133,7 @@ def test_a_small_buffer_gives_the_same_rows_and_writes_pages_only_after_their_re
         expected[key] = {"v": -number}
     assert harness.storage.pool.written > 100
     for key, row in expected.items():
-        assert harness.do(harness.storage.when_ready(lambda key=key: harness.storage.find("a", key))) == row
+        assert harness.do(harness.storage.run_fetching_pages(lambda key=key: harness.storage.find("a", key))) == row
 
 
 def test_the_log_is_written_in_a_circle_and_never_over_what_recovery_needs():
@@ -173,8 +173,8 @@ def test_a_closed_disk_lets_operations_end_and_takes_no_more():
 
 def test_blocks_that_an_earlier_life_has_left_behind_the_end_are_not_read():
     """A batch of three blocks was torn in its first. A shorter one is written in its place."""
-    old, _ = batch_blocks([Redo(1, 1, 0, 10_000, (), 0)], 0, 0)
-    new, _ = batch_blocks([Redo(1, 2, 0, 100, (), 0)], 0, 0)
+    old, _ = encode_batch([Redo(1, 1, 0, 10_000, (), 0)], 0, 0)
+    new, _ = encode_batch([Redo(1, 2, 0, 100, (), 0)], 0, 0)
     reader = BatchReader(0, 0)
     assert [record.epoch for record in reader.take(new[0])] == [2]
     assert reader.take(old[1]) == []
@@ -201,7 +201,8 @@ def test_rows_below_the_first_key_of_the_root_survive_splits():
     for key in range(20, 0, -1):
         harness.commit({("b", (key,)): {"v": key}})
     found = [
-        harness.do(harness.storage.when_ready(lambda key=key: harness.storage.find("b", (key,)))) for key in range(1, 21)
+        harness.do(harness.storage.run_fetching_pages(lambda key=key: harness.storage.find("b", (key,))))
+        for key in range(1, 21)
     ]
     assert found == [{"v": key} for key in range(1, 21)]
     assert list(harness.rows("b")) == [(key,) for key in range(1, 21)]
@@ -212,7 +213,7 @@ def test_no_former_page_replaces_a_copied_one(slow_call, monkeypatch):
     """The first write of a checkpoint, or the read of a page, takes a second. Meanwhile all pages are copied."""
     primary = StorageHarness(300)
     primary.commit({("a", (key,)): {"v": 1} for key in range(0, 300, 30)})
-    images = primary.do(primary.storage.pool.images(0, primary.storage.end_page))
+    images = primary.do(primary.storage.pool.read_images(0, primary.storage.end_page))
     standby = StorageHarness(300)
     standby.commit({("a", (key,)): {"v": 2} for key in range(0, 150, 30)})
     sim = standby.sim
@@ -226,7 +227,9 @@ def test_no_former_page_replaces_a_copied_one(slow_call, monkeypatch):
         return result
 
     monkeypatch.setattr(Disk, slow_call, call_slowly)
-    sim.process(storage.checkpoint() if slow_call == "write" else storage.when_ready(lambda: storage.find("a", (270,))))
+    sim.process(
+        storage.checkpoint() if slow_call == "write" else storage.run_fetching_pages(lambda: storage.find("a", (270,)))
+    )
     sim.run(until=sim.now + SECOND // 2)
     standby.do(storage.start_copy())
     standby.do(storage.pool.install(0, images))

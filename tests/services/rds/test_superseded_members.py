@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.scenario import build, load
-from feitian_sim.services.rds.lease import replicas_of, service_of
+from feitian_sim.services.rds.lease import format_primary_service, format_replicas_service
 from feitian_sim.services.rds.member import Member
 from feitian_sim.services.rds.wiring import RdsCell
 from tests.support.paths import REPOSITORY
@@ -55,9 +55,9 @@ def test_a_primary_does_not_take_its_own_next_boot_for_its_standby():
 def test_a_replica_stays_offered_when_its_superseded_boot_returns():
     platform = build(load(_DATA / "superseded-replica-takes-the-registration-away.yaml"))
     platform.sim.run_until(100 * SECOND)
-    (replica,) = platform.context.cell(RdsCell).program.replicas_of("db")
+    (replica,) = platform.context.cell(RdsCell).program.list_replicas("db")
     assert replica.boot == 2
-    assert list(platform.context.cell(NuwaCell).list_addresses(replicas_of("db"))) == [replica.address]
+    assert list(platform.context.cell(NuwaCell).list_addresses(format_replicas_service("db"))) == [replica.address]
 
 
 @pytest.mark.slow
@@ -89,14 +89,14 @@ def test_only_the_latest_boot_of_a_replica_is_followed_and_offered():
     harness.do(harness.client().transaction(lambda transaction: transaction.insert("t", (1,), {})))
     harness.run(10)
     assert (earlier.applied_lsn, later.applied_lsn) == (0, 1)
-    assert list(harness.nuwa.list_addresses(replicas_of("db"))) == [later.address]
+    assert list(harness.nuwa.list_addresses(format_replicas_service("db"))) == [later.address]
 
     # The process of the earlier boot restarts, and registers again.
     earlier.instance.process.kill()
     earlier.instance.process.start()
     harness.run(1)
-    assert list(harness.nuwa.list_addresses(replicas_of("db"))) == [later.address]
-    assert harness.program.replicas_of("db") == [later]
+    assert list(harness.nuwa.list_addresses(format_replicas_service("db"))) == [later.address]
+    assert harness.program.list_replicas("db") == [later]
 
 
 @pytest.mark.slow
@@ -110,4 +110,4 @@ def test_a_superseded_boot_does_not_withdraw_the_entry_of_the_primary():
     # As after an error of its disks.
     earlier.lease.withdraw()
     harness.run(1)
-    assert list(harness.nuwa.list_addresses(service_of("db"))) == [later.address]
+    assert list(harness.nuwa.list_addresses(format_primary_service("db"))) == [later.address]

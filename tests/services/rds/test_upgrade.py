@@ -63,7 +63,7 @@ def test_a_primary_that_is_deposed_while_it_hands_over_stops_too(monkeypatch: py
     monkeypatch.setattr(Primary, "leave", lambda _: iter([sim.event()]))
 
     def pause() -> None:
-        member = platform.context.cell(RdsCell).program.primary_of("bank")
+        member = platform.context.cell(RdsCell).program.find_primary("bank")
         assert member is not None
         member.pause(lambda: done.append(sim.now))
         sim.call_later(SECOND // 2, member.lease.resign)

@@ -31,15 +31,15 @@ class Cell:
         self.received: list[KeyUpdatesReceived] = []
         self.sim.facts.subscribe(Denied, lambda _, item: self.denied.append(item))
         self.sim.facts.subscribe(KeyUpdatesReceived, lambda _, item: self.received.append(item))
-        self.operator = self.caller("r0/m0", self.platform.identities.operator(), 40_000)
+        self.operator = self.caller("r0/m0", self.platform.identities.issue_for_operator(), 40_000)
         machine = self.platform.datacenter.machine("r3/m2")
-        credential = self.platform.identities.module("test.echo", machine.name)
-        self.echo = self.platform.kuafu.endpoint(self.sim.owner("echo"), machine, 41_000, credential)
+        credential = self.platform.identities.issue_for_module("test.echo", machine.name)
+        self.echo = self.platform.kuafu.open_endpoint(self.sim.owner("echo"), machine, 41_000, credential)
         self.echo.serve(Done, lambda call: call.reply(call.message), Need("read", "pangu://cell/echo"))
 
     def caller(self, machine_name: str, credential: Any, port: int) -> ServiceCaller:
         machine = self.platform.datacenter.machine(machine_name)
-        endpoint = self.platform.kuafu.endpoint(self.sim.owner(f"caller {port}"), machine, port, credential)
+        endpoint = self.platform.kuafu.open_endpoint(self.sim.owner(f"caller {port}"), machine, port, credential)
         return ServiceCaller(
             endpoint,
             self.platform.cell(NuwaCell).agent(machine).resolver,
@@ -47,7 +47,7 @@ class Cell:
         )
 
     def user(self, name: str, port: int) -> ServiceCaller:
-        return self.caller("r4/m2", self.platform.identities.user(name), port)
+        return self.caller("r4/m2", self.platform.identities.issue_for_user(name), port)
 
     def query(self, caller: ServiceCaller, target: str, message: object) -> Any:
         """The reply or the error, some seconds later."""

@@ -158,9 +158,9 @@ def random_history(chance: random.Random, kind: str, broken: bool) -> History:
             operation, result = done.pop(chance.randrange(len(done)))
             idle.append(operation.client)
             if chance.random() < 0.1:
-                history.unknown(operation)
+                history.record_unknown(operation)
             else:
-                history.ok(operation, result, now)
+                history.record_ok(operation, result, now)
         elif late and choice > 0.9:
             operation = late[0] if broken and chance.random() < 0.3 else late.pop(chance.randrange(len(late)))
             effect(world, operation.op, operation.argument)

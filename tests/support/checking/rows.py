@@ -17,7 +17,7 @@ def seen(*rows: Row, key: str = "k") -> History:
     for client, op, argument, result, called, returned in sorted(rows, key=lambda row: row[4]):
         operation = history.invoke(client, key, op, argument, called)
         if returned is not None:
-            history.ok(operation, result, returned)
+            history.record_ok(operation, result, returned)
     return history
 
 

@@ -22,7 +22,7 @@ class Directory(Deterministic):
 
     reads = frozenset({"names"})
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """Return the state of an empty directory."""
         return ()
 
@@ -54,7 +54,7 @@ class TokenFile(Deterministic):
 
     reads = frozenset({"read"})
 
-    def initial(self) -> State:
+    def create_initial_state(self) -> State:
         """Return None: the file does not exist at first."""
         return None
 

@@ -11,9 +11,11 @@ from tests.support.echo.config import EchoConfig
 
 def servers_have_machines(scenario: LintContext) -> Iterator[Problem]:
     """Each server has a machine of its own."""
-    echo, machines = scenario.config(EchoConfig), scenario.cluster.server_count
+    echo, machines = scenario.find_config(EchoConfig), scenario.cluster.server_count
     if echo is not None and scenario.is_valid(("echo",), ("cluster",)) and echo.servers > machines:
-        yield scenario.problem(("echo", "servers"), f"{echo.servers} servers need as many machines; there are {machines}")
+        yield scenario.create_problem(
+            ("echo", "servers"), f"{echo.servers} servers need as many machines; there are {machines}"
+        )
 
 
 ERRORS: tuple[LintRule, ...] = (servers_have_machines,)

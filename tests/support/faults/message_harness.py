@@ -84,7 +84,7 @@ class MessageHarness:
 
     def process(self, machine: str, port: int) -> Endpoint:
         name = f"{machine}:{port}"
-        return self.kuafu.endpoint(self.sim.owner(name), self.datacenter.machine(machine), port, Name(name))
+        return self.kuafu.open_endpoint(self.sim.owner(name), self.datacenter.machine(machine), port, Name(name))
 
     def _server(self, machine: str) -> Endpoint:
         server = self.process(machine, 7000)

@@ -58,7 +58,7 @@ class Harness:
         return self
 
     def column(self, fact: str, name: str) -> list[Any]:
-        columns = self.tables.columns(fact)
+        columns = self.tables.view_columns(fact)
         return list(columns[name].tolist()) if columns else []
 
 

@@ -45,8 +45,8 @@ class Harness:
         return self
 
     def metrics(self) -> dict[str, float]:
-        return measure(METRICS, Tables(self.tables.columns, duration_s=float(self.end_s)))
+        return measure(METRICS, Tables(self.tables.view_columns, duration_s=float(self.end_s)))
 
     def affected(self) -> list[tuple[float, str]]:
-        columns = self.tables.columns("faults.started")
+        columns = self.tables.view_columns("faults.started")
         return list(zip(columns["time_s"].tolist(), columns["target"].tolist(), strict=True)) if columns else []

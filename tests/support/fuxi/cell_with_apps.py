@@ -15,7 +15,7 @@ from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.ports import tubo_at, workers_at
+from feitian_sim.fuxi.ports import format_tubo_address, format_workers_address
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.fuxi.worker_messages import (
@@ -113,7 +113,7 @@ class SweepMaster:
             self.host.owner.call_later(SECOND, self._request, machine)
 
         message = ListWorkers(self.app, self.attempt, self.host.endpoint.address)
-        self.host.endpoint.call(workers_at(machine), message, CALL_NS, self._are, again)
+        self.host.endpoint.call(format_workers_address(machine), message, CALL_NS, self._are, again)
 
     def _are(self, reply: WorkerList) -> None:
         self.pending_requests -= 1
@@ -154,7 +154,7 @@ class SweepMaster:
             if any(worker in self.workers for worker in message.workers):
                 self.host.owner.call_later(SECOND, self._start, machine, message)
 
-        self.host.endpoint.call(tubo_at(machine), message, CALL_NS, _nothing, again)
+        self.host.endpoint.call(format_tubo_address(machine), message, CALL_NS, _nothing, again)
 
     def on_units_revoked(self, unit: int, machine: str, count: int) -> None:
         self.note("taken_back", machine, count)
@@ -212,7 +212,7 @@ class SweepMaster:
             if any(worker in self.workers for worker, _ in message.work):
                 self.host.owner.call_later(SECOND, self._assign, machine, message)
 
-        self.host.endpoint.call(workers_at(machine), message, CALL_NS, _nothing, again)
+        self.host.endpoint.call(format_workers_address(machine), message, CALL_NS, _nothing, again)
 
     def _stop(self, worker: int, *, counts: bool) -> None:
         machine, piece = self.workers.pop(worker)
@@ -220,7 +220,7 @@ class SweepMaster:
             self.todo[piece] = None
         if counts:
             self.link.record_release(1, machine, 1)
-        self._emit(tubo_at(machine), StopWorkers(self.app, self.attempt, (worker,)))
+        self._emit(format_tubo_address(machine), StopWorkers(self.app, self.attempt, (worker,)))
 
     def _emit(self, address: str, message: Any) -> None:
         def again(_: Any) -> None:
@@ -252,7 +252,7 @@ class SweepMaster:
                     self._next(result.worker)
         if self.kind.forgets:
             pieces = tuple(result.piece for result in message.results)
-            self._emit(workers_at(message.machine), Forget(self.app, self.attempt, pieces))
+            self._emit(format_workers_address(message.machine), Forget(self.app, self.attempt, pieces))
 
     def _finished(self, piece: int) -> None:
         self.todo.pop(piece, None)
@@ -280,7 +280,7 @@ class SweepKind:
     def start(self, host: ApplicationHost) -> None:
         self.masters.append(SweepMaster(host, self))
 
-    def rejection_reason(self, description: Any, config: Any) -> str:
+    def explain_rejection(self, description: Any, config: Any) -> str:
         return "" if isinstance(description, Sweep) else "not a sweep"
 
     def of(self, app: str) -> list[SweepMaster]:

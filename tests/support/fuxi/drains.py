@@ -18,8 +18,10 @@ class Drainer:
         machine = harness.datacenter.client_machines[0]
         Drainer.made += 1
         owner = harness.sim.owner(f"operator {Drainer.made}")
-        endpoint = harness.kuafu.endpoint(owner, machine, 70_000 + Drainer.made, harness.kuafu.guard.operator())
-        self.operator: FuxiOperator = harness.fuxi.operator(endpoint)
+        endpoint = harness.kuafu.open_endpoint(
+            owner, machine, 70_000 + Drainer.made, harness.kuafu.guard.issue_for_operator()
+        )
+        self.operator: FuxiOperator = harness.fuxi.create_operator(endpoint)
         self.ended: dict[str, str] = {}
 
     def drain(self, *machines: str) -> None:

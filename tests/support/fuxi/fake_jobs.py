@@ -34,7 +34,7 @@ class PlainJobCell:
         """See JobAcceptor."""
         return PlainJobClient(self, user)
 
-    def capacity_of(self, machine: Machine) -> Vector:
+    def compute_capacity(self, machine: Machine) -> Vector:
         """See JobAcceptor."""
         return (24_000, 90 * GB, 0)
 

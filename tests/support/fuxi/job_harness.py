@@ -59,7 +59,7 @@ class JobHarness:
             self.pangu = context.build(PANGU, PanguConfig.model_validate(pangu))
         self.config = FuxiConfig.model_validate(fuxi or {})
         of = self.datacenter.config.machine
-        vector = self.config.resources.capacity(of)
+        vector = self.config.resources.compute_capacity(of)
         self.jobs = JobApplication(self.datacenter, JobConfig.model_validate(jobs or {}), [vector], programs)
         self.fuxi: FuxiCell = context.build(FUXI, self.config, kinds={"job": self.jobs})
         self.client = self.fuxi.client(self.datacenter.machines[-1], "user")
@@ -103,7 +103,7 @@ class JobHarness:
 
     def table(self, kind: str) -> list[dict[str, Any]]:
         """Facts of a kind, one mapping each."""
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         names = list(columns)
         rows = zip(*(columns[name].tolist() for name in names), strict=True)
         return [dict(zip(names, row, strict=True)) for row in rows]

@@ -47,7 +47,7 @@ def check_preemptions(scheduler: Scheduler) -> None:
     def check(moves: Moves) -> None:
         for fact in describe_preemptions(scheduler, moves):
             for invariant in (LowestPriorityIsPreempted(), PreemptionsAreNeeded()):
-                invariant.subscriptions()[fact.kind](0, fact)
+                invariant.build_subscriptions()[fact.kind](0, fact)
 
     scheduler.on_preempted = check
 

@@ -68,7 +68,7 @@ class SchedulerPair:
         assert waiting == {key: unit.wanted for key, unit in self.slow.units.items() if unit.wanted}
         for app in APPS:
             held = {(u.number, m): n for u in self.slow.units.values() if u.app == app for m, n in u.held.items()}
-            assert self.fast.holdings(app) == held
+            assert self.fast.count_grants(app) == held
 
     def change_requests(self, app, changes):
         """``changes``: (unit, wanted, priority, machine wishes, rack wishes, avoid or None)."""

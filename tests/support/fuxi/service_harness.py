@@ -14,7 +14,7 @@ from feitian_sim.fuxi.service.facts import KeyWritten, PartitionLoaded, Partitio
 from feitian_sim.fuxi.service.messages import Answered
 from feitian_sim.fuxi.service.service_server import ServiceServer
 from feitian_sim.fuxi.service.shared import ServiceCell
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import ClusterConfig, DataCenter
@@ -54,7 +54,7 @@ class Owners:
         sim.facts.subscribe(PartitionUnloaded, self._unloaded)
         sim.facts.subscribe(KeyWritten, self._written)
         for invariant in (OneOwner(), KeySpaceIsCovered(), WritesAreRead()):
-            for kind, handler in invariant.subscriptions().items():
+            for kind, handler in invariant.build_subscriptions().items():
                 sim.facts.subscribe(kind, handler)
 
     def _loaded(self, now_ns: int, fact: Any) -> None:
@@ -112,14 +112,14 @@ class ServiceHarness:
         self.pangu: PanguCell = context.build(PANGU, PanguConfig.model_validate(pangu or {}))
         self.config = FuxiConfig.model_validate({"services": services or {}, **(fuxi or {})})
         of = self.datacenter.config.machine
-        vector = self.config.resources.capacity(of)
+        vector = self.config.resources.compute_capacity(of)
         self.cell = ServiceCell(self.config.services, own)
         self.services = ServiceApplication(self.cell, [vector])
         self.fuxi: FuxiCell = context.build(FUXI, self.config, kinds={"service": self.services})
         machine = self.datacenter.machines[requester]
         self.user = self.fuxi.client(machine, "user")
         owner = self.sim.owner("asker")
-        endpoint = self.kuafu.endpoint(owner, machine, 900_000, guard.user("user"))
+        endpoint = self.kuafu.open_endpoint(owner, machine, 900_000, guard.issue_for_user("user"))
         self.client = ServiceClient(
             endpoint,
             lambda number: self.nuwa.client(owner, machine, f"asker-{number}"),
@@ -162,7 +162,7 @@ class ServiceHarness:
 
     def _request(self, key: int, write: bool) -> None:
         self.requested += 1
-        self.client.query(integer_key(key), self._ended, write=write)
+        self.client.query(encode_integer_key(key), self._ended, write=write)
 
     def _ended(self, answered: Answered | None, _: int) -> None:
         self.done[answered is not None and answered.ok] += 1
@@ -179,7 +179,7 @@ class ServiceHarness:
 
     def table(self, kind: str) -> list[dict[str, Any]]:
         """Facts of a kind, one mapping each."""
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         names = list(columns)
         rows = zip(*(columns[name].tolist() for name in names), strict=True)
         return [dict(zip(names, row, strict=True)) for row in rows]

@@ -36,7 +36,7 @@ class Harness:
         """A process at a port."""
         name = name or f"{machine}:{port}"
         owner = self.owners[name] = self.sim.owner(name)
-        return self.kuafu.endpoint(owner, self.datacenter.machine(machine), port, Name(name))
+        return self.kuafu.open_endpoint(owner, self.datacenter.machine(machine), port, Name(name))
 
     def echo(self, machine: str, port: int = 7000, *, after_ns: int = 0, once: bool = False) -> Endpoint:
         """A server that gives back what it is sent, a little later."""

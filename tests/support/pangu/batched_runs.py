@@ -32,10 +32,10 @@ def run(load: list[Any], pangu: dict[str, Any] | None = None, **more: Any) -> Ru
 
 
 def count(ran: RunResult, above_s: float = -1, **values: Any) -> float:
-    bins = ran.tables.settled("pangu.operation_bin", **values)
+    bins = ran.tables.select_after_warmup("pangu.operation_bin", **values)
     return float(bins["count"][bins["latency_s"] > above_s].sum())
 
 
 def mean_s(ran: RunResult, **values: Any) -> float:
-    bins = ran.tables.settled("pangu.operation_bin", ok=True, **values)
+    bins = ran.tables.select_after_warmup("pangu.operation_bin", ok=True, **values)
     return float(np.average(bins["latency_s"], weights=bins["count"]))

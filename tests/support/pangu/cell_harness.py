@@ -95,7 +95,7 @@ class CellHarness:
 
     def table(self, kind: str) -> list[dict[str, Any]]:
         """Facts of a kind, one mapping each."""
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         names = list(columns)
         return [
             dict(zip(names, row, strict=True)) for row in zip(*(columns[name].tolist() for name in names), strict=True)
@@ -113,7 +113,7 @@ class CellHarness:
 
     def chunks(self, path: str) -> list[int]:
         """Chunks of a file."""
-        return list(self.core.context.state.namespace.chunks(path))
+        return list(self.core.context.state.namespace.list_chunks(path))
 
     @property
     def core(self) -> Any:

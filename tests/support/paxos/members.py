@@ -74,7 +74,7 @@ class Member:
     def holds_lease(self, now_ns: int) -> bool:
         """Whether it would answer a read from its own state, if it were asked now."""
         clock_ns = self.clock(now_ns)
-        return self.replica is not None and self.replica.lease_until_ns(clock_ns) > clock_ns
+        return self.replica is not None and self.replica.compute_lease_expiry_ns(clock_ns) > clock_ns
 
 
 __all__ = ["CLOCK_DRIFT", "MILLISECOND", "Disk", "Member"]

@@ -229,7 +229,7 @@ def a_restart_waits_for_a_lease() -> Stage:
     stage.restart(2)
     stage.wake(1)
     stage.settle(0)
-    assert stage.replica(0).lease_until_ns(stage.now) > stage.now
+    assert stage.replica(0).compute_lease_expiry_ns(stage.now) > stage.now
     assert stage.replica(1).ballot == stage.replica(0).ballot
     return stage
 
@@ -296,7 +296,7 @@ def a_late_word_of_an_old_leader() -> Stage:
     stage.settle()
     stage.campaign(3)
     stage.settle(1, 2)
-    assert stage.replica(1).lease_until_ns(stage.now) > stage.now
+    assert stage.replica(1).compute_lease_expiry_ns(stage.now) > stage.now
     assert not stage.replica(3).is_leader
     return stage
 

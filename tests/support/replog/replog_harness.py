@@ -24,7 +24,7 @@ class Recorder:
         self.commands.append(command)
         return len(self.commands)
 
-    def image(self) -> tuple[Any, int]:
+    def take_snapshot(self) -> tuple[Any, int]:
         return tuple(self.commands), 100 * len(self.commands)
 
     @property
@@ -76,7 +76,7 @@ class Harness:
 
     def _boot(self, number: int, owner: Owner) -> None:
         machine = self.daemons[number].machine
-        endpoint = self.kuafu.endpoint(owner, machine, PORT, Name("replog"))
+        endpoint = self.kuafu.open_endpoint(owner, machine, PORT, Name("replog"))
         self.states[number] = Recorder()
         self.logs[number] = ReplicatedLog(
             self.sim,

@@ -8,10 +8,10 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Column, Floats, Tables
 from feitian_sim.kernel.measures.request_bins import with_bins
-from feitian_sim.kernel.measures.request_latency import loads_of
+from feitian_sim.kernel.measures.request_latency import read_load_names
 from feitian_sim.report.data.curves import RunCurves, list_histogram_cuts_s, reduce_run
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.scenario.platform.requests import requests_of
+from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -19,12 +19,12 @@ def collect_workloads(
     tables: Tables, kinds: Sequence[str], cuts_s: Sequence[float]
 ) -> Iterator[tuple[str, LoadRequests]]:
     """Yield the name and the requests of each workload whose requests are open, or end with facts of ``kinds``."""
-    loads: dict[str, list[str]] = {load: [] for load in tables.column("run.unfinished", "load")}
+    loads: dict[str, list[str]] = {load: [] for load in tables.read_column("run.unfinished", "load")}
     for kind in kinds:
-        for load in dict.fromkeys(loads_of(with_bins(tables).columns(kind))):
+        for load in dict.fromkeys(read_load_names(with_bins(tables).columns(kind))):
             loads.setdefault(load, []).append(kind)
     for load, own in loads.items():
-        if load and (requests := requests_of(tables, load, own, SUBSYSTEMS, cuts_s)) is not None:
+        if load and (requests := collect_load_requests(tables, load, own, SUBSYSTEMS, cuts_s)) is not None:
             yield load, requests
 
 

@@ -38,7 +38,7 @@ def list_omissions(folder: Path) -> list[str]:
         # The counts of a sample are rounded.
         counts = rf"([\d,]+ +{failed}|≈ [\d,]+ +{'0' if failed == '0' else '≈ [0-9,]+'})"
         patterns[f"workload {name} with {failed} failed requests"] = rf"^ *{re.escape(name)} +{counts} "
-    for kind in set(results.tables(0).column("faults.started", "kind").tolist()):
+    for kind in set(results.tables(0).read_column("faults.started", "kind").tolist()):
         patterns[f"fault {kind}"] = rf"Fault .*({re.escape(kind)}|{_FAULT_WORDS.get(kind, re.escape(kind))})"
     for system, state in set(zip(results.timeline.system, results.timeline.state, strict=True)):
         patterns[f"period {system}: {state}"] = rf"(?i:{system}):? +{re.escape(state)}"

@@ -92,7 +92,7 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
         else:
             finish_run(path, DURATION_S, warmup_s=60)
     first = open_stored_tables(folder / "runs" / "base" / "run=0000", DURATION_S, warmup_s=60.0)
-    summary["answer"] = Answer(timeline=build_timeline(first), warmup_s=60.0, duration_s=DURATION_S).document()
+    summary["answer"] = Answer(timeline=build_timeline(first), warmup_s=60.0, duration_s=DURATION_S).dump()
     (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
     if baseline:
         write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)

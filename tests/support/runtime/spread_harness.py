@@ -7,12 +7,12 @@ from typing import Any
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Machine
 from feitian_sim.kernel import SECOND, Fact, Simulation, fact
-from feitian_sim.kernel.units import bytes_per_s
+from feitian_sim.kernel.units import convert_to_bytes_per_s
 from feitian_sim.kuafu import Kuafu, Need
 from feitian_sim.runtime.packages.cache import PackageCache
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
 from feitian_sim.runtime.packages.machine_source import MachineSource, PackageFiles
-from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts, imports_at_full_speed
+from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts, count_full_speed_imports
 from feitian_sim.runtime.server_process import ServerProcess
 from tests.support.fake_guard import PlainGuard
 
@@ -108,7 +108,7 @@ class Harness:
             timeout_ns=30 * SECOND,
             missing_ns=10 * SECOND,
             margin_ns=SECOND,
-            imports=imports_at_full_speed(config) if spares_uplinks else None,
+            imports=count_full_speed_imports(config) if spares_uplinks else None,
         )
         self.arrived: list[Fetched] = []
         self.sim.facts.subscribe(Fetched, lambda _, item: self.arrived.append(item))
@@ -119,7 +119,7 @@ class Harness:
         self.source.on_start.append(lambda: self.files.serve(self.source.endpoint, NEED))
         self.source.daemon.start()
         self.nodes = [Node(self, machine) for machine in others[:nodes]]
-        self._nic_bytes_per_s = bytes_per_s(config.machine.nic)
+        self._nic_bytes_per_s = convert_to_bytes_per_s(config.machine.nic)
 
     def start(self) -> None:
         """All nodes start, and want the package."""
@@ -138,7 +138,7 @@ class Harness:
     @property
     def bound_s(self) -> float:
         """No algorithm is faster: Mundinger, Weber and Weiss, Journal of Scheduling 11 (2008)."""
-        pieces = self.settings.pieces_in(self.size_bytes)
+        pieces = self.settings.count_pieces(self.size_bytes)
         return (1 + floor(log2(self.nodes_count)) / pieces) * self.sending_s
 
     def spread_s(self) -> float:

@@ -35,11 +35,11 @@ class ComputingInstance(FakeInstance):
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
         self.owner.call_later(duration_ns, then, *args)
 
-    def endpoint(self, port: int) -> Endpoint:
+    def open_endpoint(self, port: int) -> Endpoint:
         """Each instance gets another port of its machine."""
         self._harness.ecs.ports += 1
-        return self._harness.kuafu.endpoint(
-            self.owner, self.machine, 5_000_000 + self._harness.ecs.ports, self._harness.guard.user(self.id)
+        return self._harness.kuafu.open_endpoint(
+            self.owner, self.machine, 5_000_000 + self._harness.ecs.ports, self._harness.guard.issue_for_user(self.id)
         )
 
 
@@ -50,13 +50,13 @@ class FakeBackends:
         self._sim = sim
         self.written: list[Any] = []
 
-    def records_in(self, table: str) -> int:
+    def count_records(self, table: str) -> int:
         return 10
 
-    def tables(self, endpoint: Any) -> Any:
+    def create_table_client(self, endpoint: Any) -> Any:
         return self
 
-    def until(self, until_ns: int) -> Any:
+    def limit_to_deadline(self, until_ns: int) -> Any:
         return self
 
     def get(self, table: str, key: Any) -> Generator[Any, Any, Any]:
@@ -141,7 +141,7 @@ class AceHarness:
         context = LoadContext(self.context)
         context.ports(self._browsers)
         (endpoint,) = context.endpoints(name, 1, "ann")
-        return self.cell.browser(endpoint, "app", 30 * SECOND, name=name, load=name)
+        return self.cell.create_browser(endpoint, "app", 30 * SECOND, name=name, load=name)
 
     def get(self, browser: Browser, page: str = "home", visitor: Visitor | None = None) -> tuple[str, str]:
         """Ask for a page, and wait for it; the error and the cookie."""
@@ -162,7 +162,7 @@ class AceHarness:
         self.sim.run_until(self.sim.now + round(seconds * SECOND))
 
     def facts(self, kind: str) -> list[dict[str, Any]]:
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         rows = zip(*(columns[name].tolist() for name in columns), strict=True)
         return [dict(zip(columns, row, strict=True)) for row in rows]
 

@@ -87,7 +87,7 @@ class EcsHarness:
     def facts(self, kind: str) -> list[dict[str, Any]]:
         """The facts of a kind so far."""
         assert self.platform.facts is not None
-        columns = self.platform.facts.columns(kind)
+        columns = self.platform.facts.view_columns(kind)
         return [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
 
     def crash(self, machine: str) -> None:

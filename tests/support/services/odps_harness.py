@@ -96,6 +96,6 @@ class OdpsHarness:
 
     def table(self, kind: str) -> list[dict[str, Any]]:
         """Facts of a kind, one mapping each."""
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         rows = zip(*(column.tolist() for column in columns.values()), strict=True)
         return [dict(zip(columns, row, strict=True)) for row in rows]

@@ -43,10 +43,10 @@ class OssHarness(CellHarness):
 
     table_timeout_ns = OtsClientConfig().deadline
 
-    def table_client(self, endpoint: Endpoint) -> Any:
+    def create_table_client(self, endpoint: Endpoint) -> Any:
         return table_client(self.sim, self.partitions, endpoint.identity)
 
-    def pangu_client(self, endpoint: Endpoint, name: str, _: Any) -> Any:
+    def create_pangu_client(self, endpoint: Endpoint, name: str, _: Any) -> Any:
         return self.cell.client_of(endpoint.owner, endpoint.machine, name)
 
     def objects(self, machine: str = "r4/m1", name: str = "") -> ObjectClient:
@@ -54,7 +54,7 @@ class OssHarness(CellHarness):
         self._clients += 1
         name = name or f"client-{self._clients}"
         owner, at = self.sim.owner(name), self.machines.machine(machine)
-        endpoint = self.kuafu.endpoint(owner, at, 50_000 + self._clients, self.guard.user(name))
+        endpoint = self.kuafu.open_endpoint(owner, at, 50_000 + self._clients, self.guard.issue_for_user(name))
         return ObjectClient(endpoint, Servers(self), self.oss.client, name=name, balance="round-robin")
 
     # What is there

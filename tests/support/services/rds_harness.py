@@ -16,7 +16,7 @@ from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.services.rds.client import DatabaseClient
 from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig
 from feitian_sim.services.rds.errors import RdsError
-from feitian_sim.services.rds.instances import instances_of
+from feitian_sim.services.rds.instances import build_member_instances
 from feitian_sim.services.rds.member import Member
 from feitian_sim.services.rds.server import DatabaseProgram
 from feitian_sim.services.rds.wiring import RdsCell
@@ -56,7 +56,7 @@ class FakeInstance:
         self.busy_ns = 0
         self._harness = harness
 
-    def disk(self, device: str) -> Any:
+    def get_disk(self, device: str) -> Any:
         return self._harness.disks[self.id, device]
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
@@ -68,10 +68,10 @@ class FakeInstance:
     def write_memory(self, size_bytes: int) -> None:
         """Nothing is migrated here."""
 
-    def endpoint(self, port: int, owner: Owner) -> Endpoint:
-        return self._harness.kuafu.endpoint(owner, self.machine, port, self._harness.guard.user(self.id))
+    def open_endpoint(self, port: int, owner: Owner) -> Endpoint:
+        return self._harness.kuafu.open_endpoint(owner, self.machine, port, self._harness.guard.issue_for_user(self.id))
 
-    def nuwa(self, name: str, timeout_ns: int, owner: Owner) -> NuwaClient:
+    def create_nuwa_client(self, name: str, timeout_ns: int, owner: Owner) -> NuwaClient:
         return self._harness.nuwa.client(owner, self.machine, name, timeout_ns=timeout_ns)
 
 
@@ -127,7 +127,7 @@ class RdsHarness:
         """Make the instances of a database."""
         config = config or DatabaseConfig.model_validate(database)
         self.databases.append(config)
-        for wanted in instances_of(config, self.databases):
+        for wanted in build_member_instances(config, self.databases):
             for device, size_bytes in wanted.disks.items():
                 if self._pangu is not None:
                     self._pangu.make(wanted.name, device, size_bytes)
@@ -187,7 +187,7 @@ class RdsHarness:
         self.sim.run_until(self.sim.now + int(seconds * SECOND))
 
     def facts(self, kind: str) -> list[dict[str, Any]]:
-        columns = self.tables.columns(kind)
+        columns = self.tables.view_columns(kind)
         rows = zip(*(columns[name].tolist() for name in columns), strict=True)
         return [dict(zip(columns, row, strict=True)) for row in rows]
 

@@ -24,7 +24,7 @@ from feitian_sim.services.odps.sql import (
     split,
 )
 from feitian_sim.services.odps.sql.plan import _fill_in_time
-from feitian_sim.services.odps.sql.types import type_name
+from feitian_sim.services.odps.sql.types import format_type_name
 
 
 def check(
@@ -69,7 +69,7 @@ def outputs_of(made: QueryPlan, tables: dict[str, pa.Table], instances: int) -> 
             run_stage(stage.sql, {name: part[n] for name, part in parts.items()})
             for n in range(1 if stage.single else instances)
         ]
-        given = tuple(type_name(field.type) for field in outputs[stage.name][0].schema)
+        given = tuple(format_type_name(field.type) for field in outputs[stage.name][0].schema)
         assert given == tuple(column.type for column in stage.columns)
     return outputs
 
@@ -122,7 +122,7 @@ def tables_as_catalogue(tables: Mapping[str, pa.Table]) -> Tables:
     """Build a catalogue with the schemas of the given in-memory Arrow tables."""
     return Tables(
         {
-            name: TableSchema(name, tuple(Column(f.name, type_name(f.type)) for f in table.schema))
+            name: TableSchema(name, tuple(Column(f.name, format_type_name(f.type)) for f in table.schema))
             for name, table in tables.items()
         }
     )

@@ -8,7 +8,7 @@ from typing import Any
 from feitian_sim.fuxi.service.messages import NEVER, Answered, Request
 from feitian_sim.kernel import SECOND
 from feitian_sim.services.ots.messages import ReadRows, RowsRead, RowsScanned, ScanRows, Write, WriteRows
-from feitian_sim.services.ots.partition.compaction_policies import compaction_from
+from feitian_sim.services.ots.partition.compaction_policies import resolve_compaction_policy
 from feitian_sim.services.ots.partition.initial_rows import InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.program import TableProgram
@@ -42,7 +42,7 @@ class TableHarness:
     def use(self, initial: InitialRows | None) -> None:
         """Have these rows at the start."""
         self.program = TableProgram(
-            self._config, CostConfig(), self._first_column, compaction_from(self._config.compaction), initial
+            self._config, CostConfig(), self._first_column, resolve_compaction_policy(self._config.compaction), initial
         )
 
     def load(self, partition: int = 1, **where: Any) -> ServedPartition:

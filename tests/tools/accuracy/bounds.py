@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.measures.metric import AtLeast, rows
+from feitian_sim.kernel.measures.metric import AtLeast, select_rows
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.pangu.config.throttle import Throttle
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.pangu.recovery.backfill import count_disk_slots
 from feitian_sim.pangu.recovery.map_changes import EMPTY_TURNS
 from tests.tools.accuracy.differential import models_of
@@ -79,7 +79,7 @@ def _use_of_cuts(run: Run) -> tuple[list[float], dict[tuple[str, str], Counter[t
     transfers = [(kind, tables.columns(kind), pools_bps) for kind in ("pangu.repair", "pangu.move_batch")]
     if run.metrics.get("pangu.simulated_time_ratio", 1) > 0.999:
         bins = tables.columns("pangu.operation_bin")
-        transfers += [(op, rows(bins, op=op, ok=True), of_clients) for op in ("read", "write")]
+        transfers += [(op, select_rows(bins, op=op, ok=True), of_clients) for op in ("read", "write")]
     used_s: dict[tuple[str, str], Counter[tuple[int, int]]] = {}
     for name, facts, pools in transfers:
         if facts:
@@ -172,7 +172,9 @@ def _pause_s(run: Run, kind: str) -> float:
 def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
     """Return the time that each limit needs for the run's copies, the time of one copy, and their bytes."""
     pangu, tables, machines = pangu_of(run.loaded.scenario), run.result.tables, run.datacenter.machines
-    copies = tables.columns("pangu.repair") if kind == "repair" else rows(tables.columns("pangu.move"), reason=kind)
+    copies = (
+        tables.columns("pangu.repair") if kind == "repair" else select_rows(tables.columns("pangu.move"), reason=kind)
+    )
     if not copies or not len(copies["target"]):
         return {"none": 0.0}, 0.0, 0.0
     disks, disk = np.array([len(machine.disks) for machine in machines]), machines[0].disks[0].config
@@ -225,7 +227,7 @@ def _count_rounds(run: Run, copies: int, disks: np.ndarray) -> float:
 def _count_copies_per_group(run: Run, disks: np.ndarray) -> float:
     pangu = pangu_of(run.loaded.scenario)
     groups = run.loaded.create_policy("pangu.placement").count_groups(int(disks.sum()), pangu.scheme.width)
-    return float(max(1.0, pangu.scheme.groups_for(chunk_count(pangu)) / groups))
+    return float(max(1.0, pangu.scheme.count_groups(estimate_chunk_count(pangu)) / groups))
 
 
 def _estimate_empty_turns_s(run: Run, copies: int, disks: np.ndarray, rounds: float) -> float:

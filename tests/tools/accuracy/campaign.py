@@ -21,7 +21,7 @@ from ruamel.yaml.error import YAMLError
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.load import Loaded
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.metric_rules import caused_by, violations
 from tests.tools.accuracy import agreement, bounds, health, metamorphic, properties, samples
@@ -61,7 +61,7 @@ class _OutOfTime(BaseException):
 def _check_metrics(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     scenario = loaded.scenario
     for violation in violations(
-        library(scenario.measured, scenario.known_load_kinds), result.metrics, caused_by(scenario)
+        build_metric_table(scenario.measured, scenario.known_load_kinds), result.metrics, caused_by(scenario)
     ):
         yield f"{violation.metric} breaks a rule", str(violation)
 

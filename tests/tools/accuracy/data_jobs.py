@@ -13,7 +13,7 @@ from random import Random
 from typing import Any
 
 from feitian_sim.kernel import KIB, MIB
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.kernel.units import parse_size
 from tests.tools.accuracy.differential import BATCHED_PLATFORM
 from tests.tools.accuracy.meter import Resource, route_between
@@ -163,11 +163,11 @@ def compute_bound_s(run: Run, load: Node) -> float:
     pangu = pangu_of(run.loaded.scenario)
     machines = {machine.name: machine for machine in run.datacenter.machines}
     disks = [disk.config for machine in machines.values() for disk in machine.disks]
-    ended = rows(run.result.tables.columns("fuxi.instance_ended"), job=f"{load['name']}.job-0", ok=True)
+    ended = select_rows(run.result.tables.columns("fuxi.instance_ended"), job=f"{load['name']}.job-0", ok=True)
     tasks = load["jobs"][0]["tasks"]
     places = {}
     for name in tasks:
-        own = rows(ended, task=name)
+        own = select_rows(ended, task=name)
         places[name] = Counter(dict(zip(own["instance"], own["machine"], strict=True)).values())
     bound_s = 0.0
     # The tasks run one after the other.

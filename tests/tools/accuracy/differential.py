@@ -12,7 +12,7 @@ from feitian_sim.fuxi.job.metrics import measure_busy_span_s
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.batched.loads.request_hardware import list_demands
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.scenario.lint.batched_limits import describe_omissions, select_simulated_loads
 from feitian_sim.scenario.model import Scenario
 from tests.tools.accuracy.repair_latency import WITH_CLASSES
@@ -68,7 +68,7 @@ def models_of(scenario: Scenario) -> tuple[Settings, ...]:
         pangu is None
         or pangu.dataset is None
         or describe_omissions(scenario, is_alone=True)
-        or chunk_count(pangu) > _MAX_EXPLICIT_CHUNKS
+        or estimate_chunk_count(pangu) > _MAX_EXPLICIT_CHUNKS
     ):
         return ((),)
     return EXPLICIT, BATCHED
@@ -93,7 +93,7 @@ def _elided(scenario: Scenario) -> tuple[Settings, Settings] | None:
     if scenario.duration <= 60e9 and scenario.seed % 3 == 0:
         # These send many heartbeats a second, which takes several times as long as the rest of a run.
         keys += ["nuwa", "nuwa.log", "pangu.log", "dayu.log"]
-    return tuple(f"{key}.elide=false" for key in keys if key.partition(".")[0] in scenario.configured()), ()
+    return tuple(f"{key}.elide=false" for key in keys if key.partition(".")[0] in scenario.collect_configs()), ()
 
 
 def _windows(scenario: Scenario) -> tuple[Settings, Settings] | None:
@@ -140,7 +140,7 @@ def _batched_fuxi(scenario: Scenario) -> tuple[Settings, Settings] | None:
 
 
 def _batched_platform(scenario: Scenario) -> tuple[Settings, Settings] | None:
-    if scenario.pangu is None or scenario.fuxi is None or chunk_count(scenario.pangu) > _MAX_EXPLICIT_CHUNKS:
+    if scenario.pangu is None or scenario.fuxi is None or estimate_chunk_count(scenario.pangu) > _MAX_EXPLICIT_CHUNKS:
         return None
     return ((*EXPLICIT, "fuxi.model=explicit"), ()) if scenario.fuxi.is_batched else ((), BATCHED_PLATFORM)
 

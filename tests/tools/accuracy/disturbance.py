@@ -167,7 +167,7 @@ class _Inspector:
         host = next(host for host in self.platform.context.cell(FuxiCell).machines if host.machine is machine)
         return [
             process.owner
-            for process in host.table.processes()
+            for process in host.table.list_processes()
             if isinstance(process, _FUXI_PROCESSES[role]) and application in (None, process.app.name)
             if process.owner is not None and process.owner.alive
         ]
@@ -250,7 +250,7 @@ class _Inspector:
                 guests[owner].compute(_PROBE_NS, finished.append, owner)
             else:
                 machine.cpu.submit(_PROBE_NS, owner, finished.append, owner)
-        slowed_ns = _PROBE_NS * machine.cpu.pace_of(None) * self.faults[fact.fault].factor
+        slowed_ns = _PROBE_NS * machine.cpu.compute_slowdown(None) * self.faults[fact.fault].factor
         self._expect(fact, cause, lambda: not finished, after_ns=int(0.9 * slowed_ns))
 
 

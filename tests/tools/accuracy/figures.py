@@ -212,8 +212,8 @@ def _check_throughput(loaded: Loaded, tables: Tables, panels: dict[str, tuple[Se
     scenario, reads = loaded.scenario, totals.get("read")
     if reads is not None and _has_plain_disks(loaded) and {load.kind for load in loads_of(scenario)} <= {"read", "write"}:
         # Copies, retries and reads whose client has given up use the disks too.
-        ends_s = [*tables.column("faults.started", "time_s"), *tables.column("run.unfinished", "start_s")]
-        ends_s += [*tables.column("pangu.move", "started_s"), *tables.column("pangu.move_batch", "started_s")]
+        ends_s = [*tables.read_column("faults.started", "time_s"), *tables.read_column("run.unfinished", "start_s")]
+        ends_s += [*tables.read_column("pangu.move", "started_s"), *tables.read_column("pangu.move_batch", "started_s")]
         if not requests.empty:
             is_late = requests["latency_s"] > np.clip(5 * requests["size_bytes"] / requests["count"] / _PIECE_BYTES, 1, 5)
             ends_s += list((requests["from_s"] - requests["latency_s"])[~requests["ok"] | is_late])
@@ -244,7 +244,9 @@ def _check_copies(loaded: Loaded, result: RunResult, lines: Lines) -> Iterator[F
     if series := lines.get(("repair", "repair")):
         shown = _Counter.integrate(series.x, [series.y])
         yield from _compare("the repair figure shows bytes that no disk wrote", shown, [written])
-    copied = sum(np.sum(tables.column(kind, "size_bytes")) for kind in ("pangu.repair", "pangu.move", "pangu.move_batch"))
+    copied = sum(
+        np.sum(tables.read_column(kind, "size_bytes")) for kind in ("pangu.repair", "pangu.move", "pangu.move_batch")
+    )
     if not copied or find_shortfall(result.shortfalls, *COPY_TIMES):
         return
     if (curves := collect_curves(result).get("Repair traffic")) is None:
@@ -260,7 +262,7 @@ def _check_copies(loaded: Loaded, result: RunResult, lines: Lines) -> Iterator[F
 
 def _check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     tables = result.tables
-    starts_s, ends_s = (tables.column(kind, "time_s") for kind in ("faults.started", "faults.ended"))
+    starts_s, ends_s = (tables.read_column(kind, "time_s") for kind in ("faults.started", "faults.ended"))
     if len(set(starts_s)) != 1 or len(set(ends_s)) != 1 or len(starts_s) != len(ends_s) or loaded.scenario.operations:
         return
     start_s, end_s = starts_s[0], ends_s[0]
@@ -360,8 +362,8 @@ def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[F
         shown = series.y[np.searchsorted(series.x, missing.index, side="right") - 1]
         is_stale = shown[-1] > missing.iloc[len(missing) * 9 // 10 - 1 :].max()
         # The curve also has the losses between two samples, whose peak the series of groups at risk records.
-        peak = max(missing.max(), tables.column("pangu.at_risk", "groups").max(initial=0))
-        restored_s = tables.column("pangu.at_risk", "since_s")[tables.column("pangu.at_risk", "groups") == 0]
+        peak = max(missing.max(), tables.read_column("pangu.at_risk", "groups").max(initial=0))
+        restored_s = tables.read_column("pangu.at_risk", "since_s")[tables.read_column("pangu.at_risk", "groups") == 0]
         # A sample may precede a restoration of the same instant, and then has the value from before it.
         is_restored = missing.index.isin(restored_s)
         just_before = series.y[np.maximum(np.searchsorted(series.x, missing.index, side="left") - 1, 0)]

@@ -13,11 +13,11 @@ from random import Random
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import AtLeast, Metric, rows
+from feitian_sim.kernel.measures.metric import AtLeast, Metric, select_rows
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.platform.wiring import RunResult
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import assign_roles
 from feitian_sim.workloads.facts import Invoked
 from tests.support.health import list_unhealthy
 from tests.tools.accuracy.trial import Finding, Trial
@@ -87,10 +87,10 @@ def _observe(scenario: Node, start_s: float, duration_s: float) -> _Observed:
     sim.call_later(_INSPECT_NS, inspect)
     sim.facts.subscribe(Invoked, lambda now_ns, _: starts_s.append(now_ns / SECOND))
     result = platform.run()
-    for kind in result.facts.kinds():
+    for kind in result.facts.list_kinds():
         columns = result.tables.columns(kind)
         if {"load", "start_s"} <= columns.keys():
-            starts_s += rows(columns, load=_LOAD)["start_s"].tolist()
+            starts_s += select_rows(columns, load=_LOAD)["start_s"].tolist()
     return _Observed(result, min(starts_s), problems)
 
 
@@ -160,7 +160,7 @@ def _draw_faults(random: Random, trial: Trial, length_s: int) -> list[Node]:
 
     One is a pause in the highest layer, after which a process acts on old knowledge. Another may be of any role.
     """
-    all_roles = list(roles(trial.scenario))
+    all_roles = list(assign_roles(trial.scenario))
     own_roles = all_roles[-2:] + [role for subsystem in trial.scenario.used for role in subsystem.runs_in]
     drawn = [("process-pause", random.choice(own_roles))]
     if random.random() < 0.6:

@@ -16,9 +16,9 @@ import numpy as np
 from scipy.stats import poisson
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import Floats, rows
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
-from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, loads_of
+from feitian_sim.kernel.measures.metric import Floats, select_rows
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
+from feitian_sim.kernel.measures.request_latency import collect_dropped_arrivals, read_load_names
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.scenario import build
@@ -119,12 +119,12 @@ def _collect_requests(run: Run, load: Any, name: str) -> _Requests:
     tables = run.result.tables
     ended = with_bins(tables).columns(kind)
     if ended:
-        is_own = np.full(len(ended["time_s"]), True) if load.kind == "key-rotation" else loads_of(ended) == name
+        is_own = np.full(len(ended["time_s"]), True) if load.kind == "key-rotation" else read_load_names(ended) == name
         if kind == "pangu.operation":
             is_own &= ~np.isin(ended["op"].astype(str), _PANGU_SETUP_OPS)
         ended = {key: column[is_own] for key, column in ended.items()}
-    parts = [ended, rows(collect_dropped_arrivals(tables), load=name)]
-    if kind != "ecs.instance_requested" and (unfinished := rows(tables.columns("run.unfinished"), load=name)):
+    parts = [ended, select_rows(collect_dropped_arrivals(tables), load=name)]
+    if kind != "ecs.instance_requested" and (unfinished := select_rows(tables.columns("run.unfinished"), load=name)):
         parts.append({"start_s": np.repeat(unfinished["start_s"], unfinished["count"])})
     columns = [np.zeros((3, 0))]
     for part in filter(None, parts):
@@ -134,7 +134,7 @@ def _collect_requests(run: Run, load: Any, name: str) -> _Requests:
     if not len(ended.get("start_s", ())):
         return _Requests(start_s, spread_s, counts)
     latencies_s = ended["time_s"] - ended["start_s"]
-    mean_latency_s = float(np.average(latencies_s, weights=weights(ended)))
+    mean_latency_s = float(np.average(latencies_s, weights=get_weights(ended)))
     return _Requests(start_s, spread_s, counts, mean_latency_s, float(latencies_s.max()))
 
 

@@ -128,7 +128,7 @@ def _limit_keys(run: Run) -> dict[str, str]:
     load = busiest_resource.load_bottleneck(run.metrics) if run.loaded.scenario.load else None
     without_majority_s = bottleneck.measure_degraded_without_majority_s(run.result.tables)
     limits = {
-        "time at risk": bottleneck.detection_bottleneck(run.metrics, without_majority_s=without_majority_s),
+        "time at risk": bottleneck.find_detection_bottleneck(run.metrics, without_majority_s=without_majority_s),
         "repair": bottleneck.repair_bottleneck(run.metrics),
         "load": load if load and load.share >= _SATURATED else None,
     }
@@ -213,7 +213,7 @@ def check_lengthening(trial: Trial) -> Iterator[Finding]:
         *(f"load[{index}].stop={min(load.stop or stop_ns, stop_ns)}ns" for index, load in enumerate(loads)),
     )
     result = trial.run(stopped).result
-    if not any(result.tables.column("run.unfinished", "load")):
+    if not any(result.tables.read_column("run.unfinished", "load")):
         longer = trial.run((*stopped, f"duration={2 * scenario.duration}ns")).result
         yield from ((cause, f"{stopped}: {detail}") for cause, detail in find_diluted(result, longer))
 

@@ -42,7 +42,7 @@ def route_between(cluster: ClusterConfig, source: Machine, target: Machine) -> R
 
 def rack_uplink_bps(cluster: ClusterConfig, rack: int) -> float:
     """Return the bandwidth of a rack of servers in a tree network, in bits per second."""
-    nics_bps = sum(kind.machine.nic for kind in list(cluster.inventory.by_rack())[rack])
+    nics_bps = sum(kind.machine.nic for kind in list(cluster.inventory.list_kinds_by_rack())[rack])
     assert cluster.network.kind == "tree"
     return cluster.network.uplink or nics_bps / cluster.network.oversubscription
 

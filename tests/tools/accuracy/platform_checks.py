@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from itertools import combinations
 from statistics import fmean
 
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.scenario import build, load
 from tests.support.paths import REPOSITORY
 from tests.tools.accuracy.trial import MIN_SEEDS, TOLERANCES
@@ -63,7 +63,7 @@ def check_weights() -> Iterator[tuple[str, bool]]:
     assert pangu is not None
     single = _measure(*settings)
     for weight in (14, 70):
-        weighted = _measure(*settings, f"pangu.max_pieces={pangu.replicas * chunk_count(pangu) // weight + 1}")
+        weighted = _measure(*settings, f"pangu.max_pieces={pangu.replicas * estimate_chunk_count(pangu) // weight + 1}")
         for metric in _METRICS:
             difference = fmean(weighted[metric]) / fmean(single[metric]) - 1
             text = f"{metric}, weight {weight}: {difference:+.1%} of {fmean(single[metric]):.1f}"

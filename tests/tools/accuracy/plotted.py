@@ -17,11 +17,11 @@ from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.incident import Timeline
-from feitian_sim.report.data.curves import Curves, curves_of
+from feitian_sim.report.data.curves import Curves, build_curves
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.data.variants import Variants
-from feitian_sim.report.figures.drawing.builder import base_unit
+from feitian_sim.report.figures.drawing.builder import find_base_unit
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run import FIGURES, repair
 from feitian_sim.report.figures.study import overlays, recovery
@@ -52,11 +52,11 @@ class _Recorder(_Sink):
         self.lines: dict[tuple[str, str], Series] = {}
         self.units: dict[str, str] = {}
 
-    def panel(self, name: str, x_scale: object, y_scale: Scale, *_: object) -> _Sink:
+    def add_panel(self, name: str, x_scale: object, y_scale: Scale, *_: object) -> _Sink:
         panel: Any = _Sink()
         panel.x_scale, panel.y_scale = x_scale, y_scale
-        self.units[name] = base_unit(y_scale.unit)
-        panel.line = partial(self._record, name)
+        self.units[name] = find_base_unit(y_scale.unit)
+        panel.draw_line = partial(self._record, name)
         return cast("_Sink", panel)
 
     def _record(self, panel: str, label: str, series: Series, *_: object, **__: object) -> _Sink:
@@ -84,8 +84,8 @@ def collect_lines(result: RunResult, figure: str) -> dict[tuple[str, str], Serie
 
 def _build_lookup(result: RunResult) -> FactLookup:
     lookup = FactLookup(Path())
-    kinds = {kind: frozenset(result.tables.columns(kind)) for kind in result.facts.kinds()}
-    vars(lookup).update(_kinds=kinds, _columns=result.tables.columns)
+    kinds = {kind: frozenset(result.tables.columns(kind)) for kind in result.facts.list_kinds()}
+    vars(lookup).update(_kinds=kinds, _load_columns=result.tables.columns)
     return lookup
 
 
@@ -123,14 +123,14 @@ def collect_overlays(result: RunResult) -> dict[str, dict[str, tuple[Series, str
 def collect_curves(result: RunResult) -> dict[str, Curves]:
     """Return the console's plots by title."""
     run, tables = StoredRun.__new__(StoredRun), result.tables
-    run.facts = {kind: dict(tables.columns(kind)) for kind in result.facts.kinds()}
+    run.facts = {kind: dict(tables.columns(kind)) for kind in result.facts.list_kinds()}
     run.tables, run.duration_s, run.warmup_s = tables, tables.duration_s, tables.warmup_s
     lookup = _build_lookup(result)
-    run.requests = lookup.requests()
+    run.requests = lookup.list_requests()
     vars(run).update(
         find_workloads=partial(collect_workloads, tables, [*lookup.request_kinds(), *lookup.list_binned_kinds()])
     )
-    return {curves.title: curves for curves in curves_of(run)}
+    return {curves.title: curves for curves in build_curves(run)}
 
 
 def collect_answer(loaded: Loaded, result: RunResult) -> answer.Answer:

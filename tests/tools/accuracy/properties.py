@@ -60,7 +60,7 @@ def check_slowdown(trial: Trial) -> Iterator[Finding]:
     if not repair_s or isinstance(repair_s, AtLeast):
         return
     random = Random(scenario.seed)
-    end_s = float(run.result.tables.column("pangu.repair", "time_s").max())
+    end_s = float(run.result.tables.read_column("pangu.repair", "time_s").max())
     slow_s = random.uniform(0.02, 0.3) * repair_s
     rack = f"r{random.randrange(scenario.cluster.racks)}"
     slowdown = {
@@ -137,6 +137,6 @@ def _count_entering_bytes(
     is_inside = (domain_of_disk[old[groups]] == targets[:, None]) | (domain_of_disk[new[groups]] == targets[:, None])
     is_inside[np.arange(len(groups)), pieces] = False
     sources = scheme.data_count if isinstance(scheme, ReedSolomon) else 1
-    sizes = after.arrays.lengths[groups].min(axis=1) * after.weights_of(groups)
+    sizes = after.arrays.lengths[groups].min(axis=1) * after.get_weights(groups)
     entering_bytes = np.maximum(0, sources - is_inside.sum(axis=1)) * sizes
     return np.bincount(targets, entering_bytes, domain_of.max() + 1).astype(np.float64)

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from feitian_sim.hardware import DISKS
 from feitian_sim.kernel import KIB, MIB, SECOND
-from feitian_sim.pangu.redundancy import redundancy_from
+from feitian_sim.pangu.redundancy import parse_redundancy
 
 Node = dict[str, Any]
 
@@ -70,7 +70,7 @@ def _draw_repair(random: Random, *, has_classes: bool) -> Node:
     is_ceph = random.random() < 0.35
     is_coded = random.random() < 0.2
     redundancy = random.choice(("rs-3-2", "rs-4-2")) if is_coded else "replicas-3"
-    scheme = redundancy_from(redundancy)
+    scheme = parse_redundancy(redundancy)
     servers = scheme.width + random.choice((2, 3, 5))
     disks_per_server = random.choice((1, 1, 2, 3))
     disk_name = random.choice(_DISKS)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.scenario.lint.expected_repairs import piece_count
+from feitian_sim.scenario.lint.expected_repairs import count_dataset_pieces
 from feitian_sim.scenario.roles import list_absent
 from tests.tools.accuracy.differential import BATCHED, SMALL_LOSSES, Shortcut, check_shortcut, models_of
 from tests.tools.accuracy.sections import pangu_of
@@ -45,7 +45,8 @@ def check_sample_sizes(trial: Trial) -> Iterator[Finding]:
         yield from _check_larger(trial, "pangu.request_budget", pangu.request_budget)
     if "pangu.row_weight_count" in metrics:
         pieces = -(
-            -piece_count(trial.scenario) // choose_weight(pangu, trial.scenario.cluster, list_absent(trial.scenario))
+            -count_dataset_pieces(trial.scenario)
+            // choose_weight(pangu, trial.scenario.cluster, list_absent(trial.scenario))
         )
         yield from _check_larger(trial, "pangu.max_pieces", pieces)
 

@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
 from feitian_sim.kernel import KIB, MIB, SECOND
 from feitian_sim.pangu.placement import POLICIES
-from feitian_sim.pangu.redundancy import redundancy_from
+from feitian_sim.pangu.redundancy import parse_redundancy
 from tests.tools.accuracy.differential import BATCHED, EXPLICIT
 from tests.tools.accuracy.trial import IN_REPAIR, Finding, Trial
 
@@ -38,7 +38,7 @@ def draw_saturated_repair(random: Random) -> Node:
     bottleneck = random.choice(("disks", "nics", "uplinks"))
     is_coded = random.random() < 0.25
     redundancy = random.choice(("rs-3-2", "rs-4-2")) if is_coded else "replicas-3"
-    scheme = redundancy_from(redundancy)
+    scheme = parse_redundancy(redundancy)
     racks = random.choice((8, 9) if is_coded else (6, 7))
     per_rack = random.choice((2, 3))
     disks = random.choice((1, 2) if bottleneck == "disks" else (2, 4))

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.fuxi.scheduler.fairness import FAIRNESS
 from feitian_sim.hardware import DISKS
 from feitian_sim.kernel.units import parse_duration
-from feitian_sim.pangu.redundancy import redundancy_from
+from feitian_sim.pangu.redundancy import parse_redundancy
 from tests.tools.accuracy.data_jobs import draw_data_jobs
 from tests.tools.accuracy.load_scenarios import TEMPLATES, draw_load_scenario
 from tests.tools.accuracy.repair_latency import DISK_QUANTA, draw_repair_with_classes, draw_repair_without_classes
@@ -189,7 +189,7 @@ def _max_rate(cluster: Node, size_bytes: int, copies: int) -> float:
 def _max_read_rate(cluster: Node, pangu: Node, size_bytes: int) -> float:
     """Return :func:`_max_rate` for reads, each of which accesses every piece of which it covers a stripe unit."""
     unit = pangu.get("coding", {}).get("stripe_unit")
-    pieces = min(redundancy_from(pangu["redundancy"]).data_count, 1 + size_bytes // _UNITS[unit]) if unit else 1
+    pieces = min(parse_redundancy(pangu["redundancy"]).data_count, 1 + size_bytes // _UNITS[unit]) if unit else 1
     return _max_rate(cluster, size_bytes // pieces, 1) / pieces
 
 
@@ -218,11 +218,11 @@ def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
         pangu["coding"]["stripe_unit"] = write_path.choice(tuple(_UNITS))
     if write_path.random() < 0.15:
         pangu["commit_seeks"] = 2
-    return pangu, redundancy_from(scheme).width
+    return pangu, parse_redundancy(scheme).width
 
 
 def _dataset(pangu: Node, pieces: float, chunk_bytes: int = 64 * MIB) -> Node:
-    scheme = redundancy_from(pangu["redundancy"])
+    scheme = parse_redundancy(pangu["redundancy"])
     files = math.ceil(pieces * scheme.data_count / scheme.width / 12)
     return {"bytes": f"{files * 12 * chunk_bytes // MIB}MiB", "file_size": f"{12 * chunk_bytes // MIB}MiB"}
 
@@ -303,7 +303,7 @@ def _incident(random: Random) -> Node:
 def _degraded_writes(random: Random) -> Node:
     """Writes while a server is down that has no spare, and the repair that completes them."""
     scheme = random.choice(("replicas-3", "rs-3-2", "rs-4-2"))
-    cluster = _cluster(random, redundancy_from(scheme).width, (2, 4), is_exact=True)
+    cluster = _cluster(random, parse_redundancy(scheme).width, (2, 4), is_exact=True)
     pangu: Node = {"redundancy": scheme, "min_pieces": "k+1", "heartbeat": {"timeout": "10s"}}
     if scheme in _CODES:
         pangu["coding"] = {"on_write": True}
@@ -321,7 +321,7 @@ def _degraded_writes(random: Random) -> Node:
 def _blocked_groups(random: Random) -> Node:
     """Reads and writes while two servers are down, so that some placement groups are below their minimum."""
     scheme = random.choice(("replicas-3", "rs-2-2", "rs-3-2"))
-    cluster = _cluster(random, redundancy_from(scheme).width + 3, (1, 2), is_exact=True)
+    cluster = _cluster(random, parse_redundancy(scheme).width + 3, (1, 2), is_exact=True)
     pangu: Node = {
         "redundancy": scheme,
         "placement": {"kind": "crush", "balancer": True},

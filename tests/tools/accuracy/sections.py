@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.rebalance import Rebalancer, create_rebalancer
 from feitian_sim.scenario.model import Scenario
 
 
@@ -23,4 +23,4 @@ def pangu_of(scenario: Scenario) -> PanguConfig:
 
 def balancer_of(scenario: Scenario) -> Rebalancer:
     """Return the scenario's built-in rebalancer."""
-    return rebalancer_from(pangu_of(scenario).rebalance)
+    return create_rebalancer(pangu_of(scenario).rebalance)

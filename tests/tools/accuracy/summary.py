@@ -57,7 +57,7 @@ def check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     """Yield (cause without numbers, detail) for each statement about a load that contradicts the run's facts."""
     answer = collect_answer(loaded, result)
     for load in answer.loads:
-        requests = list_requests(result.tables, result.facts.kinds(), load.name)
+        requests = list_requests(result.tables, result.facts.list_kinds(), load.name)
         if requests and not load.has_requests:
             yield "a load with requests has no statistics", load.name
         if load.total:

@@ -139,9 +139,9 @@ def test_a_wrong_limit_line_is_found(monkeypatch):
 @pytest.mark.slow
 def test_a_drain_of_one_disk_at_a_time_is_found(monkeypatch):
     def by_disk(table, server):
-        return np.concatenate([table.on_disk(disk) for disk in table.disks_of(server)])
+        return np.concatenate([table.on_disk(disk) for disk in table.get_server_disks(server)])
 
-    monkeypatch.setattr(GroupTable, "pieces_on", by_disk)
+    monkeypatch.setattr(GroupTable, "list_piece_groups", by_disk)
     findings = evaluate(trial_of(DRAIN.replace("4TB", "1TB")), ["batched-model", "progress"])
     assert "batched-model: duration of pangu.drain_s.max differs" in findings
     assert "progress: drain is slower than any limit in the batched model" in findings

@@ -41,7 +41,7 @@ def test_degraded_reads_and_calls_exclude_the_warmup():
     ("name", "compute"),
     [
         ("pangu.read_latency_s", lasted("pangu.operation")),
-        ("pangu.read_bytes_per_s", lambda tables: tables.per_s(tables.total("pangu.operation", "size_bytes"))),
+        ("pangu.read_bytes_per_s", lambda tables: tables.compute_per_s(tables.total("pangu.operation", "size_bytes"))),
     ],
 )
 def test_a_metric_over_the_whole_run_is_found(name, compute):

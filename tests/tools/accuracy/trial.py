@@ -18,16 +18,16 @@ from scipy.stats import t as student
 from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import PERCENTILES, AtLeast, Column, rows
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
-from feitian_sim.kernel.measures.request_latency import per_active_s, request_latencies, select_within
+from feitian_sim.kernel.measures.metric import PERCENTILES, AtLeast, Column, select_rows
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
+from feitian_sim.kernel.measures.request_latency import compute_per_active_s, request_latencies, select_within
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 from feitian_sim.scenario import build
 from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.load import Loaded, load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.requests import is_load_withheld
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.meter import Meter
@@ -97,7 +97,7 @@ class Run:
         values = dict(self._pangu_loads()) | dict(self._measure_repair()) | dict(self._measure_latency_in_repair())
         values |= {("duration", name): metrics[name] for name in _DURATIONS if metrics.get(name)}
         values |= {(quantity, "jobs"): metrics[name] for quantity, name in COMPLETIONS.items() if name in metrics}
-        if jobs := rows(self.result.tables.columns("fuxi.app_ended"), ok=True):
+        if jobs := select_rows(self.result.tables.columns("fuxi.app_ended"), ok=True):
             values |= {
                 ("job time", str(job)): float(ran_s) for job, ran_s in zip(jobs["app"], jobs["ran_s"], strict=True)
             }
@@ -108,7 +108,7 @@ class Run:
             # Unfinished copies have no duration, but a speed.
             if duration_s := metrics.get(duration):
                 values["throughput", name] = metrics.get(f"pangu.{name.removeprefix('bytes ')}_bytes", 0) / duration_s
-        table = library(scenario.measured, scenario.known_load_kinds)
+        table = build_metric_table(scenario.measured, scenario.known_load_kinds)
         for name, value in metrics.items():
             metric, statistic = table.split(name)
             if not metric.headline or name.startswith(("pangu.", "hardware.")):
@@ -146,7 +146,7 @@ class Run:
         for name, load in select_simulated_loads(self.loaded.scenario).items():
             active_s = periods_s.clip(load.start / SECOND, (load.stop or math.inf) / SECOND)
             if span_s := float(np.diff(active_s).sum()):
-                ended = with_bins(tables, active_s.ravel()).settled("pangu.operation", load=name, ok=True)
+                ended = with_bins(tables, active_s.ravel()).select_after_warmup("pangu.operation", load=name, ok=True)
                 size_bytes = float(np.sum(select_within(ended, active_s).get("size_bytes", 0)))
                 yield ("throughput in repair", f"{load.kind}s of load {name}"), size_bytes / span_s
 
@@ -165,17 +165,20 @@ class Run:
     def _pangu_loads(self) -> Iterator[tuple[tuple[str, str], float]]:
         """Yield the throughput and latency of each load by itself: a total hides small requests behind large ones."""
         tables = self.result.tables
-        facts = with_bins(tables).settled("pangu.operation")
+        facts = with_bins(tables).select_after_warmup("pangu.operation")
         for load in dict.fromkeys(facts["load"].tolist()) if facts else ():
             for op in ("read", "write") if load else ():
                 own = (facts["load"] == load) & (facts["op"] == op) & facts["ok"]
-                latencies_s, counts = (facts["time_s"] - facts["start_s"])[own], weights(facts)[own]
+                latencies_s, counts = (facts["time_s"] - facts["start_s"])[own], get_weights(facts)[own]
                 if counts.sum():
                     size_bytes = float(facts["size_bytes"][own].sum())
                     # The last request of a closed load may or may not start before its stop, so its time counts too.
                     is_closed = tables.are_closed(np.array([load], dtype=object)).any()
-                    active_rate = per_active_s(tables, "pangu.operation", size_bytes, loads=[load])
-                    yield ("throughput", f"{op}s of load {load}"), active_rate if is_closed else tables.per_s(size_bytes)
+                    active_rate = compute_per_active_s(tables, "pangu.operation", size_bytes, loads=[load])
+                    yield (
+                        ("throughput", f"{op}s of load {load}"),
+                        active_rate if is_closed else tables.compute_per_s(size_bytes),
+                    )
                 for statistic in _list_stable_percentiles(latencies_s, counts):
                     value = np.quantile(latencies_s, PERCENTILES[statistic], weights=counts, method="inverted_cdf")
                     yield (statistic, f"{op}s of load {load}"), float(value)

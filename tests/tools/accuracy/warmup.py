@@ -52,13 +52,13 @@ def check_warmup(loaded: Loaded, result: RunResult) -> Iterator[tuple[str, str]]
             if values.get(f"{metric.id}.count") != 0 and not _needs_only_the_end(metric, run, values):
                 yield cause, "it is computed without regard to when the warm-up ends"
             continue
-        for name, value in metric.values(distorted).items():
+        for name, value in metric.measure_values(distorted).items():
             if not math.isclose(value, values.get(name, math.nan), rel_tol=1e-6, abs_tol=1e-9):
                 yield cause, f"{name} goes from {values.get(name)} to {value} with other requests before {warmup_s:g} s"
                 break
     busy = run.lookup("hardware.busiest", "resource_type", "busy_ratio").get("disk", 0.0)
     if busy > 0.05 and not any(
-        run.growth("hardware.traffic", "bytes", link_class=f"disk-{way}") for way in ("read", "write")
+        run.measure_growth("hardware.traffic", "bytes", link_class=f"disk-{way}") for way in ("read", "write")
     ):
         yield "hardware.busiest_disk_ratio includes the warm-up", f"it is {busy:.2f}, but no disk moved a byte after it"
 
@@ -81,14 +81,14 @@ def _measure(metric: Metric, tables: Tables) -> tuple[dict[str, float], bool]:
         vars(instance)["warmup_s"] = warmup_s
 
     with patch.object(Tables, "warmup_s", property(read, write), create=True):
-        return metric.values(tables), sum(accesses) > 0
+        return metric.measure_values(tables), sum(accesses) > 0
 
 
 def _needs_only_the_end(metric: Metric, run: Tables, values: Mapping[str, float]) -> bool:
     """Whether the metric has the same values from the reports of unfinished work alone."""
     kinds = ("run.unfinished", "run.load_complete", "fuxi.job_open", "fuxi.quota")
     unfinished = Tables(lambda kind: run.columns(kind) if kind in kinds else {}, duration_s=run.duration_s)
-    return metric.values(unfinished) == values
+    return metric.measure_values(unfinished) == values
 
 
 def _select_early(columns: Mapping[str, Column], warmup_s: float) -> Column:

@@ -49,7 +49,7 @@ def calls(count: int) -> float:
     need = Need("read", "pangu://cell/bench")
     endpoints = []
     for number, machine in enumerate(center.machines):
-        endpoint = kuafu.endpoint(sim.owner(machine.name), machine, 7000, office.user(f"u{number}"))
+        endpoint = kuafu.open_endpoint(sim.owner(machine.name), machine, 7000, office.issue_for_user(f"u{number}"))
         endpoint.serve(Ask, _echo, need)
         endpoints.append(endpoint)
     addresses = [endpoint.address for endpoint in endpoints]

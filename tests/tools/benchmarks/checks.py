@@ -35,7 +35,7 @@ def cost(name: str, seeds: int) -> tuple[float, int]:
         events = 0
         for seed in range(seeds):
             started_s = process_time()
-            finding = evaluate_trial(generator, generator.trial(seed))
+            finding = evaluate_trial(generator, generator.draw_trial(seed))
             best_s[seed] = min(best_s[seed], process_time() - started_s)
             assert not finding.failed, f"seed {seed} of check/{name}: {finding.text}"
             events += finding.events

@@ -12,7 +12,7 @@ import numpy as np
 
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.pangu.master.chunk_table import Locations
-from feitian_sim.pangu.placement import POLICIES, placement_from
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.testing.placement import cluster
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts
 
@@ -57,7 +57,7 @@ def placing_s(kind: str, chunks: int, *, at_once: bool = True) -> float:
     """Processor seconds for each of so many chunks."""
     view = cluster([40] * 25)
     view.capacity_bytes[:] = 24 * 10**12
-    policy, draws = placement_from(kind), Simulation(seed=1).stream("bench")
+    policy, draws = create_placement_policy(kind), Simulation(seed=1).stream("bench")
     policy.prepare(view, 3, draws.child("prepare"))
     started = process_time()
     if at_once:

@@ -14,7 +14,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.flows import rates
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.jit.compiled import set_compile_mode
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, ratio
 
 FOLDER = "flow-oracle"
@@ -29,7 +29,7 @@ CLUSTER = {
 
 def lines() -> Iterator[Line]:
     """Nothing where the oracle is absent."""
-    folder = next((path / FOLDER for path in data_dirs(()) if (path / FOLDER).is_dir()), None)
+    folder = next((path / FOLDER for path in list_data_dirs(()) if (path / FOLDER).is_dir()), None)
     if folder is None:
         yield Line("flows: the oracle is absent", 0, "", "set FEITIAN_DATA")
         return

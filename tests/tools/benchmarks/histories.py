@@ -73,7 +73,7 @@ def _line(what: str, note: str, spent_s: Callable[[], float], aim: int = AIM) ->
 def legal(model: Deterministic, choice: Choice, unknown: float = 0.0, keys: int = 1) -> History:
     """Clients that call again at once; each operation takes effect at a random instant between call and return."""
     chance, history = random.Random(7), History()
-    states = {f"k{number}": model.initial() for number in range(keys)}
+    states = {f"k{number}": model.create_initial_state() for number in range(keys)}
     events: list[tuple[int, int, str, str, Any]] = []
     serial = 0
 
@@ -96,7 +96,7 @@ def legal(model: Deterministic, choice: Choice, unknown: float = 0.0, keys: int 
             later(now, "return", client, operation)
         elif what == "return":
             if chance.random() >= unknown:
-                history.ok(operation, results[id(operation)], now)
+                history.record_ok(operation, results[id(operation)], now)
             heappush(events, (now, 0, "call", client, None))
     return history
 

@@ -103,7 +103,7 @@ def asked_feitian() -> float:
     sim = Simulation(seed=1)
 
     def request(number: int, left: int) -> None:
-        deadline = sim.timer(10_000_000, print, "never")
+        deadline = sim.start_timer(10_000_000, print, "never")
         sim.call_later(1000 + number * 7919 % 1000, replied, number, left, deadline)
 
     def replied(number: int, left: int, deadline: Any) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, reduce_gc
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
-from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, compute_checksum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
 from tests.tools.benchmarks.calls import calls
@@ -62,7 +62,7 @@ def appends(count: int) -> float:
 def growth() -> float:
     """Time of an append to a replica with 10^5 extents, relative to one with a thousand."""
     store, extent = ReplicaStore(), Extent("w", 1, 0, 100)
-    crc = (checksum((extent,)),)
+    crc = (compute_checksum((extent,)),)
 
     def cost_s(count: int) -> float:
         started = process_time()

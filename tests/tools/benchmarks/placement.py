@@ -8,7 +8,7 @@ from time import process_time
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MissingDataError, Simulation
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 from tests.support.plain_context import context_of
@@ -47,7 +47,7 @@ def _replayed(policy: str, trace: dict[str, str]) -> float:
     load = PackingLoad.model_validate({"kind": "instance-packing", "policy": policy, **trace})
     context = context_of(DataCenter(sim, ClusterConfig.model_validate(CLUSTER)))
     started = process_time()
-    (running,) = set_up(context, [load], data_dirs(()))
+    (running,) = set_up(context, [load], list_data_dirs(()))
     running.start()
     sim.run_until(1)
     return process_time() - started

@@ -14,7 +14,7 @@ from time import process_time
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.load import data_dirs
+from feitian_sim.scenario.load import list_data_dirs
 from tests.support.paths import REPOSITORY
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts
 
@@ -65,7 +65,7 @@ def _replay_s(model: str, settings: tuple[str, ...]) -> float:
 
 
 def _write_serial(folder: Path) -> Path:
-    with gzip.open(find_data_file(_SERIAL_TRACE, None, data_dirs(())), "rt", encoding="utf-8") as trace:
+    with gzip.open(find_data_file(_SERIAL_TRACE, None, list_data_dirs(())), "rt", encoding="utf-8") as trace:
         rows = islice((row for row in trace if row.strip() and not row.startswith(";")), _SERIAL_JOBS)
         (folder / "jobs.swf").write_text("".join(rows), encoding="utf-8")
     (folder / "serial.yaml").write_text(_SERIAL, encoding="utf-8")

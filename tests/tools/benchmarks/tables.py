@@ -41,7 +41,7 @@ def operation_s() -> float:
         started = process_time()
         sim.run_until(16 * SECOND)
         ended = process_time()
-    assert len(tables.columns("ots.operation")["time_s"]) == OPERATIONS, "they have not all ended"
-    flushed, merged = (len(tables.columns(kind).get("time_s", ())) for kind in ("ots.flush", "ots.compaction"))
+    assert len(tables.view_columns("ots.operation")["time_s"]) == OPERATIONS, "they have not all ended"
+    flushed, merged = (len(tables.view_columns(kind).get("time_s", ())) for kind in ("ots.flush", "ots.compaction"))
     assert min(flushed, merged) > 0, f"{flushed} flushes and {merged} merges: both should be there"
     return (ended - started) / OPERATIONS

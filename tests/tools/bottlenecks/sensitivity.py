@@ -22,7 +22,7 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.scenario.source.extends import PRESETS
-from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.overrides import parse_key_path
 from tests.tools.bottlenecks.families import FAMILIES, draw_planted
 from tests.tools.bottlenecks.planting import Planted
 from tests.tools.bottlenecks.settings import Node
@@ -35,7 +35,7 @@ _PRESET = "planted"
 
 def _split_off(scenario: Node, key: str) -> tuple[Node, Node]:
     """Return the scenario without ``key``, and a preset with it. Lists are not merged, so one moves as a whole."""
-    *parents, last = map(str, takewhile(lambda part: isinstance(part, str), key_path(key) or ()))
+    *parents, last = map(str, takewhile(lambda part: isinstance(part, str), parse_key_path(key) or ()))
     stated = deepcopy(scenario)
     preset: Node = {}
     source = stated

@@ -12,7 +12,7 @@ from feitian_sim.kernel.units import format_size, parse_size
 from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.resolved import dump_data
-from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.overrides import parse_key_path
 
 Node = dict[str, Any]
 
@@ -28,7 +28,7 @@ def load_data(scenario: Node) -> Loaded:
 
 def find_values(scenario: Node, key: str) -> dict[str, Any]:
     """Return the stated or default values of ``key`` by full key. A list without an index stands for all its items."""
-    path = key_path(key) or ()
+    path = parse_key_path(key) or ()
     return dict(_walk(scenario, path, ())) or dict(_walk(dump_data(load_data(scenario).scenario), path, ()))
 
 
@@ -69,7 +69,7 @@ def scale_value(value: Any, factor: float) -> Any:
 def set_value(scenario: Node, key: str, value: Any) -> Node:
     """Return a copy of the scenario in which the full key ``key`` has this value."""
     changed = deepcopy(scenario)
-    *parents, last = key_path(key) or ()
+    *parents, last = parse_key_path(key) or ()
     node: Any = changed
     for part in parents:
         node = node[part] if isinstance(part, int) else node.setdefault(part, {})

@@ -24,16 +24,16 @@ from typing import Any
 from feitian_sim.experiments.replay.divergence import (
     Divergence,
     FactDivergence,
-    first_fact,
+    find_divergence_window,
+    find_fact_divergence,
     format_divergence,
     format_fact,
     locate_divergence,
-    window_of,
 )
 from feitian_sim.experiments.results.confinement import write_file, write_files
 from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.stored_scenario import read_plugin_files
-from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.experiments.runs.same_code import build_child_environment
 from feitian_sim.kernel import EventRecorder, FeitianError
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import Platform, build
@@ -118,7 +118,7 @@ def _named(prepare: str) -> Prepare:
 
 def _elsewhere(loaded: Loaded, run: int, prepare: str, folder: Path, hash_seed: str, expected: str) -> dict[str, Any]:
     """Repeat a run in another process, which writes its event trace into ``folder`` if its digest is unexpected."""
-    scenario = write_file(folder, "scenario.resolved.yaml", loaded.resolved_yaml())
+    scenario = write_file(folder, "scenario.resolved.yaml", loaded.format_resolved_yaml())
     write_files(folder, read_plugin_files(loaded.policies))
     data = [str(path.absolute()) for path in (loaded.base_dir, *loaded.data_dirs)]
     task = {
@@ -128,7 +128,7 @@ def _elsewhere(loaded: Loaded, run: int, prepare: str, folder: Path, hash_seed: 
     done = subprocess.run(
         [sys.executable, "-m", _PROBE],
         input=json.dumps(task),
-        env={**environment(), "PYTHONHASHSEED": hash_seed},
+        env={**build_child_environment(), "PYTHONHASHSEED": hash_seed},
         capture_output=True,
         text=True,
         check=False,
@@ -151,14 +151,16 @@ def _parted(
     first: EventRecorder,
     second: EventRecorder | StoredEvents,
 ) -> DoubleRun:
-    window = window_of(first.checkpoints, second.checkpoints)
+    window = find_divergence_window(first.checkpoints, second.checkpoints)
     divergence = None
     if window is not None:
         start = max(0, window.first - 1)
-        theirs = second.lines(start, window.end) if isinstance(second, StoredEvents) else _part(second, start, window.end)
+        theirs = (
+            second.read_lines(start, window.end) if isinstance(second, StoredEvents) else _part(second, start, window.end)
+        )
         divergence = locate_divergence(window, (_part(first, start, window.end), theirs), (first.facts, second.facts))
-    return DoubleRun(where, digests, events, divergence, first_fact(first.facts, second.facts))
+    return DoubleRun(where, digests, events, divergence, find_fact_divergence(first.facts, second.facts))
 
 
 def _part(recorder: EventRecorder, first: int, end: int) -> Any:
-    return islice(recorder.lines(), first, end)
+    return islice(recorder.list_lines(), first, end)

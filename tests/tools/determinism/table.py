@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.experiments.runs.same_code import build_child_environment
 from tests.support.paths import REPOSITORY
 from tests.support.timing import HANG_TIMEOUT_S
 
@@ -109,7 +109,7 @@ def observe(variation: Variation, scenario: str, overrides: tuple[str, ...] = ()
     """Run the probe in a process with that variation."""
     # Another Python has its own packages, so it gets only the PYTHONPATH variable of this one.
     given = [entry for entry in os.environ.get("PYTHONPATH", "").split(os.pathsep) if entry]
-    variables = {**environment(given), **variation.environment}
+    variables = {**build_child_environment(given), **variation.environment}
     if "PYTHONHASHSEED" not in variation.environment:
         variables.pop("PYTHONHASHSEED", None)
     done = subprocess.run(

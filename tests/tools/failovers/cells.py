@@ -16,7 +16,7 @@ from ruamel.yaml import YAML
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import Loaded, build, load_text
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.scenario.roles import PROXY_ROLE, roles
+from feitian_sim.scenario.roles import PROXY_ROLE, assign_roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import REPOSITORY
 from tests.tools.failovers.oracle import Node
@@ -145,7 +145,9 @@ def list_cells() -> tuple[Cell, ...]:
     loaded = load_scenario(read_scenario() | {"duration": f"{FAULT_AT_S + 1}s"})
     platform = build(loaded)
     processes: list[Process] = []
-    platform.sim.call_at(FAULT_AT_S * SECOND, lambda: processes.extend(_list_processes(platform, roles(loaded.scenario))))
+    platform.sim.call_at(
+        FAULT_AT_S * SECOND, lambda: processes.extend(_list_processes(platform, assign_roles(loaded.scenario)))
+    )
     platform.simulate()
     hit: dict[tuple[str, str, str], list[Process]] = {}
     for process in processes:

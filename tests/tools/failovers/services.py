@@ -26,7 +26,7 @@ def _draw_platform(random: Random, duration: str, **sections: object) -> Node:
 
 def _count_files(platform: Platform, directory: str) -> int:
     """Count the files under a directory of Pangu, except those of a master's own log."""
-    names = platform.pangu.truth.state().namespace.names_in_order(directory)
+    names = platform.pangu.truth.read_state().namespace.list_names_in_order(directory)
     return sum(
         _count_files(platform, directory + name) if name.endswith("/") else 1 for name in names if name != "master/"
     )

@@ -57,7 +57,9 @@ def _count_pieces(platform: Platform) -> Counter[object]:
     if platform.batched is not None:
         return Counter(disk for disk in platform.pangu.table.arrays.disks.ravel().tolist() if disk >= 0)
     servers = platform.pangu.local_replicas.values()
-    return Counter(server.get_stored(chunk).disk.name for server in servers for chunk in server.holdings()[0].tolist())
+    return Counter(
+        server.get_stored(chunk).disk.name for server in servers for chunk in server.list_holdings()[0].tolist()
+    )
 
 
 def _read_goal(platform: Platform, result: RunResult, *, has_fixed_layout: bool) -> Goal:

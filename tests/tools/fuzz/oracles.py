@@ -25,9 +25,9 @@ from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.durability.cycles import _Sampler
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.support.metric_rules import caused_by, violations
 from tests.tools.fuzz.cases import DATA, Case
@@ -99,7 +99,7 @@ def _has_many_chunks(file: Path) -> bool:
     except (MemoryError, ScenarioError):
         # A scenario that cannot be loaded had to be rejected, so the finding stands.
         return False
-    return pangu is not None and chunk_count(pangu) > 200_000
+    return pangu is not None and estimate_chunk_count(pangu) > 200_000
 
 
 class _Monitor:
@@ -162,7 +162,9 @@ class _Monitor:
             scenario = platform._loaded.scenario
             # Overload and absurd settings may cause failures, but never losses.
             found = violations(
-                library(scenario.measured, scenario.known_load_kinds), result.metrics, (*caused_by(scenario), "failure")
+                build_metric_table(scenario.measured, scenario.known_load_kinds),
+                result.metrics,
+                (*caused_by(scenario), "failure"),
             )
             if found:
                 raise _Finding(f"metric {found[0].metric}", "\n".join(map(str, found)))

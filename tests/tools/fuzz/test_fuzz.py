@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.experiments.answer.triggers import list_fault_windows
 from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.batched.copies import loop
@@ -172,7 +172,7 @@ def test_many_faults_are_matched_with_their_ends_without_getting_stuck():
     starts_s = np.arange(100_000.0)
     names = dict.fromkeys(("fault", "kind", "target"), np.full(len(starts_s), "x", dtype=object))
     tables = {"faults.started": names | {"time_s": starts_s}, "faults.ended": names | {"time_s": starts_s + 0.5}}
-    windows = fault_windows(Tables(lambda kind: tables.get(kind, {}), duration_s=1e6, warmup_s=0), 1e6)
+    windows = list_fault_windows(Tables(lambda kind: tables.get(kind, {}), duration_s=1e6, warmup_s=0), 1e6)
     assert [window.end_s for window in windows] == list(starts_s + 0.5)
 
 

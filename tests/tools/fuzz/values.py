@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from hypothesis import strategies as st
 
 from feitian_sim.kernel.units import parse_bandwidth, parse_duration, parse_frequency, parse_ratio, parse_size
-from feitian_sim.scenario.reference.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import build_scenario_schema
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 T = TypeVar("T")
@@ -45,7 +45,7 @@ _POLICIES = {choice.key: choice.table for subsystem in SUBSYSTEMS for choice in 
 @cache
 def schema() -> Node:
     """The JSON Schema of a scenario, generated from the models."""
-    return scenario_schema()
+    return build_scenario_schema()
 
 
 def variants(node: Node, definitions: Node) -> list[Node]:

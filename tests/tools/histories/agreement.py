@@ -24,7 +24,7 @@ MODELS: dict[str, Deterministic] = {"register": Register(), "tree": TreeNode(), 
 
 def replays(verdict: Verdict, model: Deterministic) -> bool:
     """Whether the order gives the results and respects real time."""
-    state = model.initial()
+    state = model.create_initial_state()
     for place, operation in enumerate(verdict.order):
         legal, state = model.step(state, operation.op, operation.argument, operation.result)
         if not legal or any(precedes(operation, earlier) for earlier in verdict.order[:place]):

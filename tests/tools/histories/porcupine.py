@@ -31,7 +31,7 @@ class ComparedByValue(Deterministic):
 
     reads = frozenset({"read"})
 
-    def initial(self) -> str:
+    def create_initial_state(self) -> str:
         return "nil"
 
     def apply(self, state: Any, op: str, argument: Any) -> tuple[object, str]:
@@ -48,7 +48,7 @@ class Text(Deterministic):
 
     reads = frozenset({"get"})
 
-    def initial(self) -> str:
+    def create_initial_state(self) -> str:
         return ""
 
     def apply(self, state: Any, op: str, argument: Any) -> tuple[object, str]:
@@ -76,9 +76,9 @@ def etcd_history(log: Path) -> History:
             argument = tuple(words.strip("[]").split()) if op == "cas" else words if op == "write" else None
             running[process] = history.invoke(process, "r", op, argument, now)
         elif kind == "ok":
-            history.ok(running.pop(process), words if op == "read" else None, now)
+            history.record_ok(running.pop(process), words if op == "read" else None, now)
         elif kind == "fail" and op == "cas":
-            history.ok(running.pop(process), Rejection.BAD_VERSION, now)
+            history.record_ok(running.pop(process), Rejection.BAD_VERSION, now)
     return history
 
 
@@ -92,7 +92,7 @@ def key_value_history(log: Path) -> History:
         if kind == "invoke":
             running[process] = history.invoke(process, key, op, value, now)
         elif kind == "ok":
-            history.ok(running.pop(process), value if op == "get" else None, now)
+            history.record_ok(running.pop(process), value if op == "get" else None, now)
     return history
 
 

@@ -37,7 +37,7 @@ def hunt(mutant: Mutant) -> Outcome:
         if process_time() - started_s >= _CPU_S:
             break
         with planted(mutant):
-            trial = generator.trial(seed)
+            trial = generator.draw_trial(seed)
             finding = evaluate_trial(generator, trial)
         if finding.failed and not evaluate_trial(generator, trial).failed:
             return Outcome(finding.invariant, seed + 1)

@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 
 import pytest
 
-from feitian_sim.experiments.check.cost_limits import scenario_limits
+from feitian_sim.experiments.check.cost_limits import measure_scenario_limits
 from feitian_sim.experiments.check.knobs import Setting
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
@@ -114,7 +114,7 @@ def generator_of(mutant: Mutant) -> TrialGenerator:
             # The census takes two runs, and depends only on the scenario.
             if scenario == mutant.scenario and "trigger_kinds" in vars(other):
                 generator.trigger_kinds = other.trigger_kinds
-        generator.limits = scenario_limits(generator) if is_waste else None
+        generator.limits = measure_scenario_limits(generator) if is_waste else None
     return _generators[key]
 
 
@@ -130,7 +130,7 @@ def hunted(
     evaluating = tuple(invariant for invariant in watched if invariant not in without) if without else None
     hits, innocent = 0, 0
     for seed in range(first, first + maximum):
-        trial = generator.trial(seed, settings=settings)
+        trial = generator.draw_trial(seed, settings=settings)
         if evaluating is not None:
             trial = replace(trial, invariants=evaluating)
         with planted(mutant) as counter:
@@ -153,4 +153,6 @@ def shrunk(mutant: Mutant, hunt: Hunted, budget: int = 400) -> Shrunk:
     """The smallest scenario in which the bug still shows."""
     generator = generator_of(mutant)
     with planted(mutant):
-        return Shrinker(generator, generator.trial(hunt.finding.seed, settings=hunt.settings), hunt.finding, budget).run()
+        return Shrinker(
+            generator, generator.draw_trial(hunt.finding.seed, settings=hunt.settings), hunt.finding, budget
+        ).run()

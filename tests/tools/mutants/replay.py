@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.failure_scenario import text_in_folder
+from feitian_sim.experiments.check.failure_scenario import format_relocated_scenario
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED
 from feitian_sim.experiments.check.shrink import Shrunk
 from tests.tools.mutants.mutant import Mutant, generator_of, planted
@@ -55,10 +55,10 @@ def replays(mutant: Mutant, small: Shrunk, here: int = 5, elsewhere: int = len(_
 @contextmanager
 def _written(mutant: Mutant, small: Shrunk) -> Iterator[Path]:
     generator = generator_of(mutant)
-    document = generator.document(small.replayable, f"mutant-{mutant.id.lower()}", f"Is it so that {mutant.what}?")
+    document = generator.dump_scenario(small.replayable, f"mutant-{mutant.id.lower()}", f"Is it so that {mutant.what}?")
     with TemporaryDirectory() as folder:
         path = Path(folder) / "shrunk.yaml"
-        path.write_text(text_in_folder(document, generator.loaded, path.parent), encoding="utf-8")
+        path.write_text(format_relocated_scenario(document, generator.loaded, path.parent), encoding="utf-8")
         yield path
 
 

@@ -22,7 +22,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.figures.drawing.style import image
+from feitian_sim.report.figures.drawing.style import render_image
 from tests.tools.digests import SCENARIOS
 from tests.tools.testbed import disks, pairs, results
 from tests.tools.testbed.experiment import GROUP_MAP, Experiment
@@ -226,7 +226,7 @@ def main(arguments: list[str] | None = None) -> int:
 def _report(folder: Path, experiment: AnyExperiment, files: StorageResults | ServiceResults) -> list[results.Comparison]:
     """Print and draw the comparisons of an experiment, and return them."""
     comparisons = files.compare()
-    (folder / "overlay.png").write_bytes(image(files.draw(), "png"))
+    (folder / "overlay.png").write_bytes(render_image(files.draw(), "png"))
     print(f"{folder.name}: {experiment}", *comparisons, sep="\n  ", flush=True)
     if isinstance(files, StorageResults) and not files.is_complete:
         print("  The real repair has NOT ENDED within duration_s: its time is a lower bound.", flush=True)

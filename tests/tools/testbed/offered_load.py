@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.config.listed_groups import read_listed_groups
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.pangu.loads.operations import Operations, part_of
+from feitian_sim.pangu.loads.operations import Operations, compute_read_range
 from feitian_sim.scenario import build, load
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.popularity import Chooser
@@ -35,11 +35,11 @@ def draw_requests(scenario_file: Path, experiment: Experiment) -> list[OfferedRe
         objects = np.argsort(np.argsort(groups, kind="stable"))
 
     requests = []
-    while (start_ns := arrivals.next_ns(experiment.duration_s * SECOND)) is not None:
-        planned = operations.next()
+    while (start_ns := arrivals.advance_to_next_ns(experiment.duration_s * SECOND)) is not None:
+        planned = operations.draw_next()
         number = 0
         if isinstance(config, ReadLoad):
             number = int(objects[Chooser(config.popularity).position(planned.file_uniform, experiment.objects)])
-        offset_bytes, _ = part_of(planned, experiment.object_bytes)
+        offset_bytes, _ = compute_read_range(planned, experiment.object_bytes)
         requests.append(OfferedRequest(start_s=start_ns / SECOND, object_number=number, offset_bytes=offset_bytes))
     return requests

@@ -10,7 +10,7 @@ from matplotlib.figure import Figure
 
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.recordings import read_samples
 from tests.tools.testbed import results
 from tests.tools.testbed.results import Comparison
@@ -96,5 +96,5 @@ class ServiceResults:
 
 
 def _find_unit(observable: Observable) -> str:
-    metric, _ = library().split(observable.metric)
-    return metric.unit_of(observable.metric)
+    metric, _ = build_metric_table().split(observable.metric)
+    return metric.get_value_unit(observable.metric)

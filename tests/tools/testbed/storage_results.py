@@ -15,8 +15,8 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.metric import Floats, Tables, rows
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.metric import Floats, Tables, select_rows
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import Platform
@@ -182,11 +182,11 @@ def measure_latencies_ms(timeline: Timeline, times_s: Floats, latencies_s: Float
 
 
 def _measure_simulated_latencies(tables: Tables, timeline: Timeline) -> dict[str, float]:
-    requests = rows(with_bins(tables).columns("pangu.operation"), op=("read", "write"), ok=True)
+    requests = select_rows(with_bins(tables).columns("pangu.operation"), op=("read", "write"), ok=True)
     if not requests:
         return {}
-    end_s = np.repeat(requests["time_s"], weights(requests))
-    return measure_latencies_ms(timeline, end_s, end_s - np.repeat(requests["start_s"], weights(requests)))
+    end_s = np.repeat(requests["time_s"], get_weights(requests))
+    return measure_latencies_ms(timeline, end_s, end_s - np.repeat(requests["start_s"], get_weights(requests)))
 
 
 def _write_prediction(path: Path, runs: Sequence[Timeline]) -> None:

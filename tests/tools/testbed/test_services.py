@@ -13,7 +13,7 @@ import pytest
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.recordings import read_samples
 from tests.tools.testbed import campaign, measure, systems
 from tests.tools.testbed.service import Measurement, Observable, ServiceExperiment
@@ -83,4 +83,4 @@ def test_drawn_experiments_survive_json_and_name_known_metrics(system: str):
         for observable in experiment.list_observables() if isinstance(experiment, ServiceExperiment) else ():
             overrides = [f"{key}={json.dumps(value)}" for key, value in observable.given.items()]
             load_text(json.dumps(experiment.build_scenario("drawn")), overrides=overrides)
-            library().split(observable.metric)
+            build_metric_table().split(observable.metric)

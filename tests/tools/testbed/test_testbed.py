@@ -15,7 +15,7 @@ import pytest
 
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.recordings import read_recording
 from tests.tools.digests import SCENARIOS
@@ -206,7 +206,7 @@ def test_the_real_clients_get_the_requests_that_the_prediction_simulates(tmp_pat
     offered = read_offered_load(tmp_path / OFFERED_LOAD)[:count]
 
     (tables,) = simulate(scenario, experiment, "explicit", runs=1)
-    reads = rows(tables.columns("pangu.operation"), op="read")
+    reads = select_rows(tables.columns("pangu.operation"), op="read")
     order = np.argsort(reads["start_s"])[:count]
     assert [request.start_s for request in offered] == pytest.approx(reads["start_s"][order], abs=1e-4)
     files = [int(re.findall(r"\d+", path)[-1]) for path in reads["path"][order]]

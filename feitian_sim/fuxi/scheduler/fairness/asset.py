@@ -7,7 +7,7 @@ from typing import ClassVar, Literal
 from pydantic import Field
 
 from feitian_sim.fuxi.scheduler.fairness.policy import FairnessPolicy, Party
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 
 
 class AssetFairness(FairnessPolicy):
@@ -26,4 +26,4 @@ class AssetFairness(FairnessPolicy):
 
     def key(self, party: Party) -> float:
         """Return the sum of the party's shares of each cluster resource."""
-        return plain_sum([used / whole for used, whole in zip(party.used, party.totals, strict=True) if whole])
+        return sum_sequentially([used / whole for used, whole in zip(party.used, party.totals, strict=True) if whole])

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.fuxi.scheduler.free_index import Shape, next_machine
+from feitian_sim.fuxi.scheduler.free_index import Shape, choose_next_machine
 from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice
 
 
@@ -23,7 +23,7 @@ class RoundRobinChoice(MachineChoice):
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
         """The next machine with room after the last one chosen."""
-        return next_machine(candidates, cluster.latest + 1)
+        return choose_next_machine(candidates, cluster.latest + 1)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
         """Return ``fit``, limited to the ``units`` option if that is not 0."""

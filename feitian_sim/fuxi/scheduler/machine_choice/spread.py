@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Literal
 
 from feitian_sim.fuxi.resources import MILLICORES
-from feitian_sim.fuxi.scheduler.free_index import LEVELS, Shape, next_machine
+from feitian_sim.fuxi.scheduler.free_index import LEVELS, Shape, choose_next_machine
 from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice
 
 
@@ -27,7 +27,7 @@ class SpreadChoice(MachineChoice):
         for level in reversed(cluster.index.rank_after(shape)):
             emptiest = candidates & level
             if emptiest:
-                return next_machine(emptiest, max(0, start))
+                return choose_next_machine(emptiest, max(0, start))
         raise AssertionError("every machine is on a level")
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:

@@ -204,7 +204,7 @@ def _allocate_links(datacenter: DataCenter, disks: Sequence[Disk]) -> Rows[Link]
     )
     heads = [disk.read_links[-1] for disk in disks]
     models = {id(disk.config): disk.config for disk in disks}
-    positioning_bytes = {key: model.positioning_bytes(1) for key, model in models.items()}
+    positioning_bytes = {key: model.compute_positioning_bytes(1) for key, model in models.items()}
     seek_spreads = {key: model.seek_spread for key, model in models.items()}
     links["positioning_bytes"][heads] = [positioning_bytes[id(disk.config)] for disk in disks]
     links["positioning_spread"][heads] = [seek_spreads[id(disk.config)] for disk in disks]

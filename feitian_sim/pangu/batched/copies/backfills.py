@@ -286,7 +286,7 @@ class Backfills:
         """Return the bytes that a piece of each row takes on a disk."""
         table = self._table.arrays
         sizes = round_up(table.lengths[rows].max(axis=1), table.counts.allocation_unit_bytes or 1)
-        weighted: Ints = sizes * self._table.weights_of(rows)
+        weighted: Ints = sizes * self._table.get_weights(rows)
         return weighted
 
     def publish(self, copies: Copies, time_ns: int) -> None:

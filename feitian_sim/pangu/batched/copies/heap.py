@@ -13,7 +13,7 @@ def get_copy_at(copies: Copies, position: int) -> Copy:
 
 
 @inlined
-def _rise(copies: Copies, position: int, row: int, due_ns: int) -> None:
+def _sift_up(copies: Copies, position: int, row: int, due_ns: int) -> None:
     while position:
         parent = (position - 1) // 2
         if copies.heap_ns[parent] <= due_ns:
@@ -29,7 +29,7 @@ def push(copies: Copies, due_ns: int) -> None:
     """Add the copy behind the heap, which is the next free one or the one that was just popped."""
     position = copies.progress.running_count
     copies.progress.running_count += 1
-    _rise(copies, position, int(copies.heap_rows[position]), due_ns)
+    _sift_up(copies, position, int(copies.heap_rows[position]), due_ns)
 
 
 def pop(copies: Copies) -> Copy:
@@ -44,7 +44,7 @@ def pop(copies: Copies) -> Copy:
         copies.heap_ns[position] = copies.heap_ns[child]
         copies.heap_rows[position] = copies.heap_rows[child]
         position = child
-    _rise(copies, position, int(copies.heap_rows[size]), copies.heap_ns[size])
+    _sift_up(copies, position, int(copies.heap_rows[size]), copies.heap_ns[size])
     copies.heap_rows[size] = first
     return copies.running[first]
 

@@ -206,10 +206,10 @@ class Drains(_Lane):
         held = self._table.sum_by_server(self._table.arrays.held)
         time_ns = self._scheduler.clock_ns
         for server in self.roster.list_leaving():
-            is_for_good = self.roster.mode(server) == "decommissioning"
+            is_for_good = self.roster.get_mode(server) == "decommissioning"
             if not held[server] and (self._view.alive[server] or is_for_good):
                 goal = "decommission" if is_for_good else "drain"
-                reported = ServerDrained(self._view.names[server], goal, self.roster.since_ns(server))
+                reported = ServerDrained(self._view.names[server], goal, self.roster.get_mode_since_ns(server))
                 self.roster.set(server, "retired" if is_for_good else "drained", time_ns)
                 self._sim.call_at(time_ns, self._sim.emit, reported)
                 self._sim.call_at(time_ns + self._config.linger, self._switch_off, server)
@@ -222,18 +222,20 @@ class Drains(_Lane):
                 if self._view.alive[server]:
                     self._report_blocked(server, int(held[server]), NO_ROOM)
             self._pause_ns = min(2 * self._pause_ns, DAY) if is_blocked else self._config.retry_after
-            self._round = self._sim.timer(
+            self._round = self._sim.start_timer(
                 time_ns + (self._pause_ns if is_blocked else 0) - self._sim.now, self._start_next_round
             )
 
     def _switch_off(self, server: int) -> None:
-        if self.roster.mode(server) == "retired":
+        if self.roster.get_mode(server) == "retired":
             self._machines[server].switch_off("decommissioned")
 
     def list_unfinished(self) -> Iterator[Unfinished]:
         """The drains that have not ended."""
         for server in self.roster.list_leaving():
-            yield Unfinished(ServerDrained.kind, self.roster.mode(server), "", self.roster.since_ns(server), 1)
+            yield Unfinished(
+                ServerDrained.kind, self.roster.get_mode(server), "", self.roster.get_mode_since_ns(server), 1
+            )
 
 
 class RowSampler:
@@ -302,7 +304,7 @@ class Balancing(_Lane):
                 return
             self._timer.cancel()
         if self._planner.is_active:
-            self._due_ns, self._timer = due_ns, self._sim.timer(due_ns - self._sim.now, self._check)
+            self._due_ns, self._timer = due_ns, self._sim.start_timer(due_ns - self._sim.now, self._check)
 
     def conclude(self) -> None:
         """Emit the state of the rebalancer at the end of the run."""
@@ -376,7 +378,7 @@ class Balancing(_Lane):
         self._scheduler.refresh_view()
         if len(self._lengths) < len(self._table):
             new = np.arange(len(self._lengths), len(self._table))
-            self._lengths = np.r_[self._lengths, table.lengths[new[0] :].max(axis=1) * self._table.weights_of(new)]
+            self._lengths = np.r_[self._lengths, table.lengths[new[0] :].max(axis=1) * self._table.get_weights(new)]
         ahead = self._view.copy()
         # A server that has refused a copy for lack of room is still in service, and the first to give.
         ahead.accepting[:] = self._scheduler.accepting
@@ -477,7 +479,7 @@ class Respreading(_Lane):
     def _schedule(self) -> None:
         if self.misplaced and self._is_due and self.is_idle and (self._timer is None or not self._timer.active):
             delay_ns = self._scheduler.clock_ns + self._config.retry_after - self._sim.now
-            self._timer = self._sim.timer(delay_ns, self._start_round)
+            self._timer = self._sim.start_timer(delay_ns, self._start_round)
 
     def _evaluate(self, groups: Numbers) -> None:
         holders, found = self._scheduler.describe_rows(groups, np.full(len(groups), -2))

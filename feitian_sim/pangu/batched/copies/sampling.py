@@ -11,7 +11,7 @@ from __future__ import annotations
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.slots import can_receive, can_send, measure_target_load, shares_rack_slots
 from feitian_sim.pangu.batched.copies.state import BALANCE, MAX_FREED, REPAIR, Copies
-from feitian_sim.pangu.batched.table.pieces import data_count, group_width, piece_size, row_weight
+from feitian_sim.pangu.batched.table.pieces import compute_piece_bytes, get_data_count, get_row_weight, group_width
 from feitian_sim.pangu.batched.table.state import DEAD, RETRIED, Table
 from feitian_sim.pangu.config.throttle import REBUILD_PROPOSALS
 
@@ -47,9 +47,9 @@ def _begin_search(table: Table, copies: Copies, lane: int, place: int) -> None:
             copies.holders[count] = table.server_of[disk]
             count += 1
     search.holder_count = count
-    search.size_bytes = row_weight(table, group) * piece_size(table, group, group_width(table))
+    search.size_bytes = get_row_weight(table, group) * compute_piece_bytes(table, group, group_width(table))
     search.is_first_repair = lane == REPAIR and table.states[group] & RETRIED == 0
-    search.is_rebuild = lane == REPAIR and data_count(table) > 1
+    search.is_rebuild = lane == REPAIR and get_data_count(table) > 1
     search.planned = copies.planned_targets[lane, place]
     search.planned_cost = _compute_cost(copies, search.planned)
     search.has_window = copies.target_rule.window > 0 and _is_in_window(copies, search.planned)
@@ -99,7 +99,7 @@ def _compute_cost(copies: Copies, server: int) -> int:
     return excess * _ILLEGAL + 2 * crowding + breaks_pair
 
 
-def _rate_server(copies: Copies, server: int) -> int:
+def _compute_candidate_cost(copies: Copies, server: int) -> int:
     """Return the cost of a server if it may take the place of the planned target, and otherwise ``_NEVER``."""
     search = copies.search
     if server == search.planned:
@@ -142,7 +142,7 @@ def _list_near(copies: Copies) -> bool:
             continue
         for server in range(copies.rack_starts[rack], copies.rack_starts[rack + 1]):
             is_free = has_source and can_receive(copies, REPAIR, server)
-            cost = _rate_server(copies, server) if is_free or not has_legal else _NEVER
+            cost = _compute_candidate_cost(copies, server) if is_free or not has_legal else _NEVER
             has_legal |= cost < _ILLEGAL
             if is_free and cost < _ILLEGAL:
                 _offer(copies, server, cost)
@@ -156,11 +156,11 @@ def _draw_server(copies: Copies, lane: int) -> int:
     if not search.candidate_count:
         for _ in range(min(_TRIES, count // 4)):
             server = int(_draw(copies) * count)
-            if can_receive(copies, lane, server) and _rate_server(copies, server) <= search.planned_cost:
+            if can_receive(copies, lane, server) and _compute_candidate_cost(copies, server) <= search.planned_cost:
                 return server
         for server in range(count):
             if can_receive(copies, lane, server):
-                _offer(copies, server, _rate_server(copies, server))
+                _offer(copies, server, _compute_candidate_cost(copies, server))
     if not search.candidate_count:
         return TARGETS_BUSY
     return int(copies.candidates[int(_draw(copies) * search.candidate_count)])
@@ -228,6 +228,6 @@ def has_freed_target(table: Table, copies: Copies, lane: int, place: int) -> boo
             if not has_begun:
                 _begin_search(table, copies, lane, place)
                 has_begun = True
-            if _rate_server(copies, server) < _NEVER:
+            if _compute_candidate_cost(copies, server) < _NEVER:
                 return True
     return False

@@ -17,13 +17,13 @@ from feitian_sim.pangu.batched.copies.state import (
     RackSlots,
 )
 from feitian_sim.pangu.batched.table.pieces import (
+    compute_loss_margin,
     count_bits,
-    data_count,
+    get_data_count,
     group_width,
     has_local_groups,
     holds_piece,
     is_local,
-    loss_margin,
     mask_fixed_sources,
     mask_missing,
 )
@@ -133,7 +133,7 @@ def _choose_least_busy(table: Table, copies: Copies, lane: int, group: int, targ
     servers = len(copies.rack)
     first_turn = group % servers
     source_mask = 0
-    for _ in range(data_count(table)):
+    for _ in range(get_data_count(table)):
         best = 0
         lowest = 1 << 62
         for piece in range(group_width(table)):
@@ -177,23 +177,23 @@ def choose_sources(
             unreadable_mask |= 1 << source
         elif can_send(copies, lane, int(table.server_of[disk])):
             free_mask |= 1 << source
-    if lane == BALANCE or (lane != REPAIR and data_count(table) > 1):
+    if lane == BALANCE or (lane != REPAIR and get_data_count(table) > 1):
         return SOURCES_UNREADABLE if unreadable_mask >> piece & 1 else free_mask & (1 << piece)
     if has_local_groups(table):
         source_mask = mask_fixed_sources(table, piece, unreadable_mask)
         if not source_mask:
             return SOURCES_UNREADABLE
         return SOURCES_BUSY if source_mask & ~free_mask else source_mask
-    if loss_margin(table, unreadable_mask) < 0:
+    if compute_loss_margin(table, unreadable_mask) < 0:
         return SOURCES_UNREADABLE
-    if count_bits(free_mask) < data_count(table):
+    if count_bits(free_mask) < get_data_count(table):
         return SOURCES_BUSY
     return _choose_least_busy(table, copies, lane, group, target, free_mask)
 
 
 def choose_step_sources(table: Table, step: Step) -> int:
     """Return the mask of the pieces that a step of a backfill reads: the primary's, or as few as a code needs."""
-    if data_count(table) == 1:
+    if get_data_count(table) == 1:
         return 1 << step.primary_piece
     if step.lane != REPAIR:
         return 1 << step.piece

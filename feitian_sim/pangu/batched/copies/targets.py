@@ -24,7 +24,7 @@ from feitian_sim.pangu.master.legal_targets import (
     restrict_to_racks,
     stays_in_rack,
 )
-from feitian_sim.pangu.placement.bulk import not_taken
+from feitian_sim.pangu.placement.bulk import mask_not_taken
 from feitian_sim.pangu.placement.by_rule import repair_by_rule
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
@@ -33,9 +33,9 @@ from feitian_sim.pangu.placement.policy import (
     Sampling,
     find_repair_choice,
     is_vectorised,
+    list_possible_targets,
     obeying,
     place_checked,
-    possible_targets,
 )
 from feitian_sim.pangu.placement.spread import SpreadRule
 
@@ -43,7 +43,7 @@ from feitian_sim.pangu.placement.spread import SpreadRule
 def can_take(view: ClusterView, rule: SpreadRule | None, servers: Ints, holders: Ints) -> Mask:
     """Return a mask of the ``servers`` that may hold one more piece beside their row of ``holders``."""
     if rule is None or rule.machine == 1:
-        return not_taken(servers, holders)
+        return mask_not_taken(servers, holders)
     fits: Mask = (holders == servers[:, np.newaxis]).sum(axis=1) < view.disks[servers]
     return fits
 
@@ -191,4 +191,4 @@ class Targets:
         """Return whether one of the ``accepting`` servers would be a target if it had room."""
         view = self._view.copy()
         view.accepting[:] = accepting
-        return bool(len(possible_targets(self._policy, view, holders, leaving)))
+        return bool(len(list_possible_targets(self._policy, view, holders, leaving)))

@@ -49,7 +49,7 @@ from feitian_sim.pangu.batched.copies.state import (
     Copies,
     Copy,
 )
-from feitian_sim.pangu.batched.table.pieces import count_bits, group_width, piece_size
+from feitian_sim.pangu.batched.table.pieces import compute_piece_bytes, count_bits, group_width
 from feitian_sim.pangu.batched.table.state import Table
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_GROUP
 from feitian_sim.pangu.config.dispatch import compute_periodic_wait_ns
@@ -193,11 +193,11 @@ def _add_hop(copies: Copies, copy: Copy, sender: int, receiver: int, size_bytes:
 @inlined
 def _sum_read_bytes(table: Table, copies: Copies, copy: Copy, piece: int) -> int:
     """Return the bytes of a piece and of the earlier sources on its server, which share one slot and its rate."""
-    size_bytes = piece_size(table, copy.group, piece)
+    size_bytes = compute_piece_bytes(table, copy.group, piece)
     server = table.server_of[copies.source_disks[copy.number, piece]]
     for earlier in range(piece if copies.settings.shares_servers else 0):
         if copy.source_mask >> earlier & 1 and table.server_of[copies.source_disks[copy.number, earlier]] == server:
-            size_bytes += piece_size(table, copy.group, earlier)
+            size_bytes += compute_piece_bytes(table, copy.group, earlier)
     return size_bytes
 
 
@@ -217,7 +217,7 @@ def set_sources(table: Table, copies: Copies, copy: Copy, source_mask: int) -> N
     _add_hop(copies, copy, copy.gatherer, int(table.server_of[copy.target_disk]), copy.written_bytes)
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1:
-            size_bytes = copy.weight * piece_size(table, copy.group, piece)
+            size_bytes = copy.weight * compute_piece_bytes(table, copy.group, piece)
             server = int(table.server_of[copies.source_disks[copy.number, piece]])
             copy.rate_bps = min(copy.rate_bps, copies.rates_bps[lane, server])
             copy.max_read_bytes = max(copy.max_read_bytes, _sum_read_bytes(table, copies, copy, piece))
@@ -241,7 +241,7 @@ def _cross_from_source(table: Table, copies: Copies, copy: Copy, piece: int) -> 
     disk = copies.source_disks[copy.number, piece]
     server = int(table.server_of[disk])
     target = copy.gatherer
-    size_bytes = piece_size(table, copy.group, piece)
+    size_bytes = compute_piece_bytes(table, copy.group, piece)
     _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, DISK_LINK)
     _cross(copies, copy, int(copies.disk_links[disk, HEAD]), size_bytes, DISK_LINK)
     if not copies.progress.has_network_legs or server == target:

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask
 from feitian_sim.pangu.batched.requests.state import FLOWING, NEVER, UNLIMITED, Traffic
 
@@ -98,11 +98,11 @@ class Backlogs:
         self._from_ns[links] = np.minimum(self._from_ns[links], from_ns)
         self._max_queued[links] = np.maximum(self._max_queued[links], self._queued[links])
         shared_links = links[(flows[links] >= _MIN_BACKLOG) & (traffic.links["copy_count"][links] > 0)]
-        self.beside_copies_ns[is_copying] += (weight - 1.0) * plain_sum(busy_ns[shared_links].tolist())
+        self.beside_copies_ns[is_copying] += (weight - 1.0) * sum_sequentially(busy_ns[shared_links].tolist())
 
     def sum_extrapolated_ns(self) -> float:
         """Return the work that was extrapolated from links with a backlog."""
-        return plain_sum(self._extrapolated_ns.tolist())
+        return sum_sequentially(self._extrapolated_ns.tolist())
 
     def find_overload(self) -> Overload | None:
         """Return the backlogs that are now closer to their longest than to none; None if there is no such backlog."""
@@ -114,5 +114,5 @@ class Backlogs:
             link=int(links[self._extrapolated_ns[links].argmax()]),
             from_ns=int(self._from_ns[links].min()),
             queued_count=int(self._queued[links].sum()),
-            extrapolated_ns=plain_sum(self._extrapolated_ns[links].tolist()),
+            extrapolated_ns=sum_sequentially(self._extrapolated_ns[links].tolist()),
         )

@@ -33,7 +33,7 @@ class ClosedLoad(RequestSource):
         self.peak_rate = estimated_rate
         config = self.config
         self._number = number
-        count = self._client_count = config.client_count(servers) or 1
+        count = self._client_count = config.count_clients(servers) or 1
         self._starts_ns = config.start + np.array([config.ramp * worker // count for worker in range(count)])
         self._running = 0
         # Decaying sums of the requests that have ended in windows, and of the time of those.
@@ -91,7 +91,7 @@ class ClosedLoad(RequestSource):
             self._number, np.full(min(count, load.allowed - load.started), now_ns + traffic.progress.skipped_ns)
         )
         if self.config.think is not None:
-            rows["think_ns"] = self.config.think.samples(self._stream("think"), len(rows))
+            rows["think_ns"] = self.config.think.draw_samples(self._get_stream("think"), len(rows))
         load.next_row = self._number * BLOCK
         load.end_row = self._number * BLOCK + len(rows)
         traffic.supply[load.next_row : load.end_row] = rows

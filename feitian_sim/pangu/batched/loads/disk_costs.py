@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.kernel.portable_math import FloatArray, plain_sum
+from feitian_sim.kernel.portable_math import FloatArray, sum_sequentially
 from feitian_sim.pangu.batched.loads.request_loads import find_step_bytes
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
@@ -27,7 +27,7 @@ def find_synced_bytes(loads: Sequence[ReadLoad | WriteLoad], config: PanguConfig
     sizes = [
         min(load.file_size.compute_mean(), find_step_bytes(load, config)) for load in loads if isinstance(load, WriteLoad)
     ]
-    return max(1.0, plain_sum(sizes) / max(1, len(sizes)) / config.scheme.data_count)
+    return max(1.0, sum_sequentially(sizes) / max(1, len(sizes)) / config.scheme.data_count)
 
 
 class DiskCosts:

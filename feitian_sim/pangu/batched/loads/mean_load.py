@@ -16,7 +16,7 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, compute_interrupted_ratio
@@ -133,7 +133,7 @@ class MeanLoad:
         ``senders``: if primaries send all data, the server of each of their equally large groups.
         """
         work = self._spread_by_data(active, senders)
-        rate = plain_sum(demand.rate for demand in active)
+        rate = sum_sequentially(demand.rate for demand in active)
         self._span_ns = _PRIOR * SECOND / rate if rate else 1.0
         self._pace_memory_ns = self._span_ns
         self._paced_ns = _sum_in_order(work[BUSY_NS, self._paced_links]) * self._span_ns
@@ -160,7 +160,7 @@ class MeanLoad:
         kind_disks = np.bincount(self._disk_kinds, is_alive)
         weights = np.ones(len(kind_disks))
         if kind_bytes.any():
-            mean_bytes = plain_sum(kind_bytes.tolist()) / int(is_alive.sum())
+            mean_bytes = sum_sequentially(kind_bytes.tolist()) / int(is_alive.sum())
             in_service = kind_disks > 0
             weights[in_service] = kind_bytes[in_service] / kind_disks[in_service] / mean_bytes
         return weights[self._disk_kinds]

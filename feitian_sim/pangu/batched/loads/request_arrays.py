@@ -59,7 +59,7 @@ def allocate_traffic(
     masters = [machine.index for machine in cell.masters]
     # Clients open a session in Nuwa when their load starts. Its disks are taken to be like the master's.
     log_disk = cell.disks[cell.table.first_disk[masters[0]]].config
-    sync_ns = CACHE_SYNC_NS if log_disk.nonvolatile_cache else log_disk.positioning_ns(1) + log_disk.sync_latency
+    sync_ns = CACHE_SYNC_NS if log_disk.nonvolatile_cache else log_disk.compute_positioning_ns(1) + log_disk.sync_latency
     settings.lookup_synced_ns = min(load.start for load in loads) + sync_ns
     empty = np.zeros(0, dtype=np.int64)
     commit_ns = config.log.propose_cpu + config.log.accept_cpu
@@ -227,5 +227,5 @@ def _allocate_disks(cell: BatchedCell, commit_seeks: int) -> tuple[Rows[state.Di
         max_depth=[config.max_depth for config in configs],
     )
     depths = range(1, max(config.max_depth for config in configs) + 1)
-    positioning_ns = np.array([[config.positioning_ns(depth) for depth in depths] for config in configs])
+    positioning_ns = np.array([[config.compute_positioning_ns(depth) for depth in depths] for config in configs])
     return disks, models, positioning_ns, np.array([config.seek_factors for config in configs])

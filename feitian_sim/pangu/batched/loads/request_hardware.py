@@ -18,7 +18,7 @@ from feitian_sim.hardware.disk.disk import READ_LINK, WRITE_LINK
 from feitian_sim.hardware.flows.streams import LinkUse
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
@@ -93,7 +93,7 @@ def create_caches(loads: Iterable[ReadLoad | WriteLoad], config: PanguConfig, la
     loads = list(loads)
     sizes = np.zeros(0, dtype=np.int64)
     if any(isinstance(load, ReadLoad) and load.over == "dataset" for load in loads):
-        file_count, sample_sizes = layout.estimate_real_sizes(config, layout.file_sizes(config))
+        file_count, sample_sizes = layout.estimate_real_sizes(config, layout.redraw_file_sizes(config))
         sizes = np.resize(sample_sizes, file_count)
     capacity_bytes = config.page_cache * int(np.count_nonzero(layout.view.disks[layout.view.alive]))
     return SteadyCaches(config, capacity_bytes, sizes, [estimate_demand(load, sizes) for load in loads])
@@ -114,11 +114,11 @@ def _estimate_rate(
     This is the balanced job bound (Zahorjan et al., CACM 25(2), 1982).
     """
     disks = [disk.config for machine in datacenter.machines for disk in machine.disks]
-    work_s = plain_sum(accesses * disk.seek / SECOND + 8 * size_bytes / disk.read_bandwidth for disk in disks) / len(
-        disks
-    )
+    work_s = sum_sequentially(
+        accesses * disk.seek / SECOND + 8 * size_bytes / disk.read_bandwidth for disk in disks
+    ) / len(disks)
     parallel = min(accesses, config.scheme.width if load.kind == "write" else count_stripe_chunks(load, config))
-    clients = load.client_count(len(datacenter.machines)) or 1
+    clients = load.count_clients(len(datacenter.machines)) or 1
     think_s = load.think.compute_mean() / SECOND if load.think else 0
     rate = clients / (max(think_s + work_s / parallel, 1e-6) + max(0.0, (clients - 1) * work_s / len(disks) - think_s))
     return min(rate, sum(machine.config.nic for machine in datacenter.machines) / 8 / size_bytes)
@@ -430,7 +430,7 @@ class RequestHardware:
 
     def sum_work_ns(self) -> float:
         """Return the time that requests have taken of all links so far."""
-        return plain_sum(self._busy_ns.tolist())
+        return sum_sequentially(self._busy_ns.tolist())
 
     def _serve(self) -> None:
         """Count the work of each link as served, as far as it has had the time.
@@ -463,7 +463,7 @@ class RequestHardware:
         found = {name: sum(self._bytes[links].tolist()) for name, links in self._classes.items() if len(links)}
         return {READ_LINK: int(self._disk_bytes[0]), WRITE_LINK: int(self._disk_bytes[1]), **found}
 
-    def busy_s(self) -> defaultdict[int, float]:
+    def measure_busy_s(self) -> defaultdict[int, float]:
         """Return the seconds that requests and copies have taken of each link that they have used."""
         busy_s = self._served_ns / SECOND
         used = np.flatnonzero(busy_s)

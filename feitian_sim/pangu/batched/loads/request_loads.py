@@ -127,7 +127,7 @@ class RequestSource:
         self._chooser = Chooser(config.popularity) if isinstance(config, ReadLoad) else None
         self._skipped = 0.0
 
-    def _stream(self, purpose: str) -> Stream:
+    def _get_stream(self, purpose: str) -> Stream:
         return self._sim.stream(f"load.{self.name}", "arrivals", purpose)
 
     def estimate_requests(self, from_ns: int, until_ns: int) -> float:
@@ -150,27 +150,29 @@ class RequestSource:
         """Return requests of load ``number`` without their start times and clients; none if there is no file to read."""
         count = len(real_ns)
         config = self.config
-        rows = state.Arrival.allocate(count, load=number, draw=self._stream("replica").uniforms(count) * (1 << 31))
+        rows = state.Arrival.allocate(count, load=number, draw=self._get_stream("replica").uniforms(count) * (1 << 31))
         if isinstance(config, WriteLoad):
-            rows["size_bytes"] = sizes = np.maximum(config.file_size.samples(self._stream("write size"), count), 1)
+            rows["size_bytes"] = sizes = np.maximum(
+                config.file_size.draw_samples(self._get_stream("write size"), count), 1
+            )
             rows["chunk"] = self.write(sizes, real_ns, is_simulated=True)
             rows["file"] = -1
             return rows
         assert self.files is not None
         assert self._chooser is not None
-        uniforms = self._stream("read file").uniforms(count)
+        uniforms = self._get_stream("read file").uniforms(count)
         wanted = None
         shares = None
         if config.read_size is not None:
-            wanted = np.maximum(config.read_size.samples(self._stream("read size"), count), 1)
-            shares = self._stream("read offset").uniforms(count)
+            wanted = np.maximum(config.read_size.draw_samples(self._get_stream("read size"), count), 1)
+            shares = self._get_stream("read offset").uniforms(count)
         if not len(self.files.sizes):
             return rows[:0]
-        files = self._chooser.positions(uniforms, self.files.count)
+        files = self._chooser.compute_positions(uniforms, self.files.count)
         entries = files % len(self.files.sizes)
         whole = self.files.sizes[entries]
         if self._caches is not None and config.over == "dataset":
-            rows["age_bytes"] = self._caches.draw_ages_bytes(files, self._stream("cache age").uniforms(count))
+            rows["age_bytes"] = self._caches.draw_ages_bytes(files, self._get_stream("cache age").uniforms(count))
         elif self._caches is not None:
             rows["age_bytes"] = (len(self.files.sizes) - files) * self.files.mean_bytes * self._caches.per_written_byte
         rows["size_bytes"] = sizes = whole if wanted is None else np.minimum(wanted, whole)
@@ -202,7 +204,7 @@ class RequestSource:
             stored = count if self.expiry is None else self.expiry.count_survivors(count, gap_ns)
             for first in range(count - stored, count, 16 * BLOCK):
                 shares = (np.arange(first, min(count, first + 16 * BLOCK)) + 0.5) / count
-                sizes = np.maximum(self.config.file_size.samples(self._stream("skipped size"), len(shares)), 1)
+                sizes = np.maximum(self.config.file_size.draw_samples(self._get_stream("skipped size"), len(shares)), 1)
                 if self.write(sizes, from_ns + (shares * gap_ns).astype(np.int64), is_simulated=False)[-1] < 0:
                     break
         return count
@@ -226,14 +228,16 @@ class OpenLoad(RequestSource):
 
     def estimate_requests(self, from_ns: int, until_ns: int) -> float:
         """Return the mean number of arrivals between two times, whatever the load's start, stop and limit."""
-        span_ns = until_ns - from_ns if self.curve is None else self.curve.area_ns(from_ns, until_ns)
+        span_ns = until_ns - from_ns if self.curve is None else self.curve.compute_area_ns(from_ns, until_ns)
         return self._base_rate * max(0, span_ns) / SECOND
 
-    def time_of(self, count: int) -> int:
+    def compute_arrival_ns(self, count: int) -> int:
         """Return the time by which ``count`` arrivals are expected, or one after any run."""
         start_ns = self.config.start
         span_ns = count / self._base_rate * SECOND
-        return start_ns + int(span_ns) if self.curve is None else self.curve.after(start_ns, span_ns) or 1 << 62
+        return (
+            start_ns + int(span_ns) if self.curve is None else self.curve.find_time_for_area(start_ns, span_ns) or 1 << 62
+        )
 
     def find_next_arrival_ns(self) -> int:
         """Return the time from the end of the last window to the next arrival; 0 if it is not known."""
@@ -252,7 +256,7 @@ class OpenLoad(RequestSource):
         until_ns = self._elapsed_ns + span_ns
         while self._last_ns < until_ns:
             if isinstance(self.config.arrival, PoissonArrival):
-                gaps = -portable_math.logs(1.0 - self._stream("arrival").uniforms(BLOCK)) * mean_ns
+                gaps = -portable_math.logs(1.0 - self._get_stream("arrival").uniforms(BLOCK)) * mean_ns
                 more = self._last_ns + np.cumsum(np.minimum(gaps, 2.0**61).astype(np.int64))
             else:
                 more = np.minimum((self._drawn + np.arange(1, BLOCK + 1)) * mean_ns, 2.0**62).astype(np.int64)
@@ -309,7 +313,7 @@ def estimate_disk_work(
             units = np.minimum(1 + sizes / pangu.stripe_unit_bytes, k * (1 + sizes / step_bytes))
             parts = np.clip(units, parts, chunks)
     count, small, size_bytes = (
-        portable_math.plain_sum(values.tolist()) / len(sizes)
+        portable_math.sum_sequentially(values.tolist()) / len(sizes)
         for values in (parts, parts * (sizes / parts <= quantum), sizes)
     )
     if isinstance(config, ReadLoad):

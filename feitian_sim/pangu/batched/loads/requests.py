@@ -59,11 +59,11 @@ from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.facts.core import BelowMinimum, ClusterFull, Operation, PageCacheUse
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.pangu.placement.policy import full_servers
+from feitian_sim.pangu.placement.policy import count_full_servers
 from feitian_sim.pangu.record import Rows
 from feitian_sim.runtime.trigger_times import FAULT_CHANGES
 from feitian_sim.workloads.facts import ArrivalsDropped
-from feitian_sim.workloads.rate_curve import rate_curve
+from feitian_sim.workloads.rate_curve import build_rate_curve
 
 #: The utilisation up to which ``make accuracy`` compares the models: without repair, and with it.
 TESTED_BUSY = 0.7
@@ -132,7 +132,7 @@ class Requests:
         self._duration_ns = duration_ns
         files = {load.over: Files() for load in loads.values() if isinstance(load, ReadLoad)}
         if "dataset" in files:
-            sizes = layout.file_sizes(config)
+            sizes = layout.redraw_file_sizes(config)
             real_count, _ = layout.estimate_real_sizes(config, sizes)
             files["dataset"] = Files(real_count)
             files["dataset"].add(sizes, first_chunks(sizes, config.chunk_size, config.stripe_chunks)[:-1])
@@ -149,7 +149,7 @@ class Requests:
                     *source, number=number, servers=len(datacenter.machines), estimated_rate=self._demands[number].rate
                 )
                 if keys.arrival is None
-                else OpenLoad(*source, curve=rate_curve(keys, find_file, duration_ns))
+                else OpenLoad(*source, curve=build_rate_curve(keys, find_file, duration_ns))
             )
         self._open = {number: load for number, load in enumerate(self._loads) if isinstance(load, OpenLoad)}
         self._closed = {number: load for number, load in enumerate(self._loads) if isinstance(load, ClosedLoad)}
@@ -175,7 +175,7 @@ class Requests:
             sim, cell.scheduler, self._loads, max_in_flight=self.hardware.traffic.loads["max_in_flight"].tolist()
         )
         self.utilization = Utilization(
-            datacenter, self.hardware.busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
+            datacenter, self.hardware.measure_busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
         )
         #: Sentences about results outside the tested range; complete at the end of the run.
         self.warnings: list[Diagnostic] = []
@@ -210,7 +210,7 @@ class Requests:
             if isinstance(load, ClosedLoad):
                 self._cut_at_next(iter(load.list_cuts()))
             elif load.curve is not None:
-                self._cut_at_next(load.curve.cuts())
+                self._cut_at_next(load.curve.list_cut_times())
         changes = {time_ns for load in self._loads for time_ns in (load.config.start, load.stop_ns)}
         changes.update(stage.at for load in loads.values() for stage in load.stages)
         changes.update(time_ns for load in loads.values() for each in load.crowds for time_ns in (each.at, each.end_ns))
@@ -254,7 +254,7 @@ class Requests:
         is_stored = chunks[1:] <= data_count * len(self._cell.ingest.place(sizes, weight=weight))
         if not is_stored.all():
             self._cell.scheduler.refresh_view()
-            counts = full_servers(self._cell.view.limit_fill(self._config.full_at.writes), self._config.chunk_size)
+            counts = count_full_servers(self._cell.view.limit_fill(self._config.full_at.writes), self._config.chunk_size)
             if not self._cell.ingest.count_unstopped():
                 counts = max(1, counts[0]), counts[1]
             if counts[0] and not self._was_full:
@@ -317,7 +317,7 @@ class Requests:
         self.utilization.is_sampled = True
         for load in self._open.values():
             if load.config.limit is not None:
-                load.stop_ns = min(load.stop_ns, load.time_of(load.config.limit))
+                load.stop_ns = min(load.stop_ns, load.compute_arrival_ns(load.config.limit))
                 if 0 < self._done_ns < load.stop_ns < self._duration_ns:
                     self._sim.call_at(load.stop_ns, self._change_loads)
 
@@ -329,7 +329,7 @@ class Requests:
 
     def _estimate_budget(self, from_ns: int) -> float:
         """The budget that it would take to simulate all requests from ``from_ns`` on."""
-        return portable_math.plain_sum(
+        return portable_math.sum_sequentially(
             cost
             * min(
                 load.left, load.estimate_requests(max(from_ns, load.config.start), min(load.stop_ns, self._duration_ns))
@@ -374,7 +374,7 @@ class Requests:
             if number in self._open:
                 self._open[number].enter(self._done_ns, self._sim.now)
         share = self._compute_covered_ratio()
-        whole = portable_math.plain_sum(self._costs[n] * self._loads[n].rate for n in active) * span_ns / SECOND
+        whole = portable_math.sum_sequentially(self._costs[n] * self._loads[n].rate for n in active) * span_ns / SECOND
         is_settling = share < 1.0 and whole <= self._settling_budget and self._has_transient(active)
         if share < 1.0 and whole and not is_settling:
             extra = min(self._extra / 4, (1.0 - share) * whole, max(0.0, self._budget - share * whole))
@@ -453,7 +453,9 @@ class Requests:
             self._delete_files(real_ns)
             until_ns = min(from_ns + step_ns, end_ns)
             parts = [self._open[number].draw_arrivals(number, from_ns, real_ns, until_ns - from_ns) for number in opened]
-            cost += portable_math.plain_sum(self._costs[n] * len(part) for n, part in zip(opened, parts, strict=True))
+            cost += portable_math.sum_sequentially(
+                self._costs[n] * len(part) for n, part in zip(opened, parts, strict=True)
+            )
             rows = parts[0] if len(parts) == 1 else state.Arrival.join(parts)
             if len(parts) > 1:
                 rows = rows[np.argsort(rows["start_ns"], kind="stable")]
@@ -479,7 +481,7 @@ class Requests:
 
     def _choose_step_ns(self, active: list[int], span_ns: int) -> int:
         """Return the longest time for which requests are drawn, and their files stored, at once."""
-        rate = portable_math.plain_sum(self._loads[number].rate for number in active)
+        rate = portable_math.sum_sequentially(self._loads[number].rate for number in active)
         step_ns = BLOCK * SECOND / rate if rate else span_ns
         for number in active:
             if self._loads[number].expiry is not None and self._loads[number].rate:
@@ -514,7 +516,7 @@ class Requests:
             if isinstance(load, ClosedLoad):
                 active[number] = replace(demand, rate=load.rate or demand.rate)
             else:
-                factor = 1.0 if load.curve is None else load.curve.factor(self._sim.now)
+                factor = 1.0 if load.curve is None else load.curve.compute_factor(self._sim.now)
                 active[number] = replace(demand, rate=demand.rate * factor)
         # Only open loads can offer more than the cluster serves.
         self._offered = self.hardware.mean.expect([demand for n, demand in active.items() if n in self._open], senders)
@@ -554,7 +556,9 @@ class Requests:
         share = self._compute_covered_ratio()
         if share == 1.0:
             return 0
-        cost_per_s = portable_math.plain_sum(self._costs[n] * self._loads[n].rate for n in self._list_active_loads())
+        cost_per_s = portable_math.sum_sequentially(
+            self._costs[n] * self._loads[n].rate for n in self._list_active_loads()
+        )
         window_ns = min(_WINDOW_COST * SECOND / max(1.0, cost_per_s), self._cell.scheduler.estimate_copy_ns())
         # The less time is skipped, the closer the windows follow the real copies.
         window_ns = min(window_ns, self._copy_tick_ns() / share)
@@ -637,7 +641,7 @@ class Requests:
         if groups is not None and (out_ns := groups.find_next_out_ns(self._sim.now)) is not None:
             delays_ns.append(out_ns - self._sim.now)
         if delays_ns:
-            self._tick = self._sim.timer(min(delays_ns), self.end_segment)
+            self._tick = self._sim.start_timer(min(delays_ns), self.end_segment)
 
     def end_segment(self) -> None:
         """Simulate the requests up to now, and start the next segment."""

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import select
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 from feitian_sim.kernel.measures.request_bins import with_bins
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.pangu.batched.loads.request_loads import RequestSource
@@ -40,12 +40,12 @@ def measure_sample_size(requests: Mapping[str, Column]) -> float:
 
 def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterator[Shortfall]:
     """Yield a shortfall for each load, and each set of requests behind a metric, with too small a sample."""
-    requests = with_bins(tables).settled(Operation.kind)
+    requests = with_bins(tables).select_after_warmup(Operation.kind)
 
     def measure(chosen: Sequence[RequestSource], **values: object) -> float:
         # A load that no window has met has no rows.
         is_missed = not any(load.simulated for load in chosen) and any(load.skipped for load in chosen)
-        return 0.0 if is_missed else measure_sample_size(rows(requests, **values))
+        return 0.0 if is_missed else measure_sample_size(select_rows(requests, **values))
 
     if (size := measure(loads)) < _MIN_SAMPLE:
         yield Shortfall(key=REQUEST_BUDGET, reason=_describe(size, "requests", _MIN_SAMPLE), metrics=REQUEST_TOTALS)
@@ -59,11 +59,11 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
                 reason = _describe(load_size, f"requests of the load {load.name}", _MIN_SAMPLE)
                 yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="", load=load.name)
         if len(repairs.periods_s):
-            ended = repairs.tables.settled(Operation.kind, op=op)
+            ended = repairs.tables.select_after_warmup(Operation.kind, op=op)
             during = select(ended, repairs.is_included(ended["start_s"], ended["time_s"])) if ended else {}
             size = measure_sample_size(during)
             yield from _check(size, f"{op}s during repair", f"pangu.repair_{op}_latency_s")
-    size = measure_sample_size(rows(requests, degraded=True, ok=True))
+    size = measure_sample_size(select_rows(requests, degraded=True, ok=True))
     yield from _check(size, "degraded reads", "pangu.degraded_read_latency_s", total="pangu.degraded_reads_count")
 
 

@@ -14,14 +14,14 @@ from feitian_sim.pangu.batched.requests.state import (
     Request,
     Traffic,
 )
-from feitian_sim.pangu.batched.requests.timers import caller_of, derive_draw
+from feitian_sim.pangu.batched.requests.timers import compute_caller_row, derive_draw
 from feitian_sim.pangu.batched.table.pieces import (
+    compute_loss_margin,
     count_bits,
-    data_count,
+    get_data_count,
     group_width,
     has_local_groups,
     is_blocked,
-    loss_margin,
     mask_fixed_sources,
     mask_missing,
     rank_piece,
@@ -65,7 +65,7 @@ def get_listed_server(table: Table, traffic: Traffic, request: Request, group: i
 @inlined
 def find_location(traffic: Traffic, request: Request | Arrival) -> tuple[int, int]:
     """Return the key of a request's client and file, and its row in ``locations``."""
-    key = request.file * len(traffic.noticed_ns) + caller_of(traffic, request)
+    key = request.file * len(traffic.noticed_ns) + compute_caller_row(traffic, request)
     if key >= 0 and request.worker:
         key += request.worker // traffic.settings.client_machines * _WORKER_STRIDE
     return key, key & len(traffic.locations) - 1
@@ -134,7 +134,7 @@ def choose_nearest(table: Table, traffic: Traffic, request: Request, group: int,
     best = 0
     lowest = NEVER
     zone = traffic.machines[request.client].zone
-    caller = caller_of(traffic, request)
+    caller = compute_caller_row(traffic, request)
     for piece in range(group_width(table)):
         server = -1 if excluded >> piece & 1 else get_listed_server(table, traffic, request, group, piece)
         if server >= 0:
@@ -153,12 +153,12 @@ def _choose_local_sources(table: Table, traffic: Traffic, request: Request, grou
     missing = failed | decoded
     suspects = 0
     sources = 0
-    caller = caller_of(traffic, request)
+    caller = compute_caller_row(traffic, request)
     for piece in range(group_width(table)):
         server = get_listed_server(table, traffic, request, group, piece)
         missing |= int(server < 0) << piece
         suspects |= int(server >= 0 and is_avoided(traffic, caller, server)) << piece
-    for piece in range(data_count(table)):
+    for piece in range(get_data_count(table)):
         if decoded >> piece & 1:
             preferred = mask_fixed_sources(table, piece, missing | suspects & ~request.read_pieces)
             needed = preferred or mask_fixed_sources(table, piece, missing)
@@ -181,8 +181,8 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
         return 0
     failed = request.failed_pieces
     read = request.read_pieces
-    needed = data_count(table)
-    caller = caller_of(traffic, request)
+    needed = get_data_count(table)
+    caller = compute_caller_row(traffic, request)
     wanted = request.wanted_pieces & ~read
     if needed == 1:
         return choose_nearest(table, traffic, request, group, failed)
@@ -213,7 +213,7 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
 def choose_to_write(table: Table, request: Request, group: int) -> int:
     """Return the mask of the replicas or pieces that a write can reach; 0 if those are too few."""
     missing = mask_missing(table, group, SILENT) | request.failed_pieces
-    if loss_margin(table, missing) < 0 or is_blocked(table, missing):
+    if compute_loss_margin(table, missing) < 0 or is_blocked(table, missing):
         return 0
     return int((1 << group_width(table)) - 1 & ~missing)
 
@@ -230,7 +230,7 @@ def draw_silent_server(table: Table, traffic: Traffic, request: Request) -> tupl
 
     The table has only the placement that succeeds in the end. The master notices a silent primary, the client any other.
     """
-    client = caller_of(traffic, request)
+    client = compute_caller_row(traffic, request)
     master = len(traffic.noticed_ns) - 1
     real_ns = traffic.progress.now_ns + traffic.progress.skipped_ns
     for server in traffic.silent:
@@ -242,5 +242,5 @@ def draw_silent_server(table: Table, traffic: Traffic, request: Request) -> tupl
         chance = derive_draw(request.draw, FIRST_SERVER_DRAW + server) / (1 << 31)
         share = traffic.machines[server].write_share
         if chance < share and not is_avoided(traffic, client, server) and not is_avoided(traffic, master, server):
-            return server, master if data_count(table) == 1 and chance * group_width(table) < share else client
+            return server, master if get_data_count(table) == 1 and chance * group_width(table) < share else client
     return -1, client

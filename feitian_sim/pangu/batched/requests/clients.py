@@ -8,13 +8,13 @@ from __future__ import annotations
 from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.requests.state import THINKING, Leg, Traffic
-from feitian_sim.pangu.batched.requests.timers import free_leg, new_leg, schedule
+from feitian_sim.pangu.batched.requests.timers import allocate_leg, free_leg, schedule
 
 
 @inlined
 def think(traffic: Traffic, load: int, worker: int, until_ns: int) -> None:
     """Let a client pause."""
-    leg = new_leg(traffic, request=-1)
+    leg = allocate_leg(traffic, request=-1)
     leg.state = THINKING
     leg.load = load
     leg.worker = worker

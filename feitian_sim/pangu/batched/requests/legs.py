@@ -11,7 +11,7 @@ from feitian_sim.pangu.batched.requests.links import (
     call_ns,
     count_bytes,
     find_allowed_rate,
-    first_hop,
+    get_first_hop,
     link_at,
     queue_message,
     review_link,
@@ -40,8 +40,14 @@ from feitian_sim.pangu.batched.requests.state import (
     Request,
     Traffic,
 )
-from feitian_sim.pangu.batched.requests.timers import age_ns, caller_of, new_leg, schedule, time_out
-from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, group_width
+from feitian_sim.pangu.batched.requests.timers import (
+    allocate_leg,
+    compute_age_ns,
+    compute_caller_row,
+    schedule,
+    schedule_timeout,
+)
+from feitian_sim.pangu.batched.table.pieces import count_bits, get_data_count, group_width
 from feitian_sim.pangu.batched.table.state import READABLE, Table
 
 
@@ -55,11 +61,11 @@ def block(traffic: Traffic, leg: Leg, caller: int) -> None:
     """Let a leg wait for its silent server, until that answers again or the call fails."""
     delay_ns = traffic.machines[leg.server].fails_after_ns
     leg.state = BLOCKED
-    time_out(traffic, leg, caller, min(delay_ns, traffic.settings.call_deadline_ns) if leg.is_write else delay_ns)
+    schedule_timeout(traffic, leg, caller, min(delay_ns, traffic.settings.call_deadline_ns) if leg.is_write else delay_ns)
 
 
 @inlined
-def _next_in_pipeline(table: Table, traffic: Traffic, group: int, pieces: int, zone: int) -> int:
+def _choose_next_in_pipeline(table: Table, traffic: Traffic, group: int, pieces: int, zone: int) -> int:
     """Return the first of ``pieces`` in ``zone``, or else the first: a pipeline enters each zone once."""
     for piece in range(group_width(table) if pieces & pieces - 1 else 0):
         if pieces >> piece & 1 and traffic.machines[table.server_of[table.disks[group, piece]]].zone == zone:
@@ -82,7 +88,7 @@ def start_leg(
 
     The data goes to or from the machine ``caller``. A leg that ``is_relay`` ends in the memory of the piece's server.
     """
-    leg = new_leg(traffic, request.number)
+    leg = allocate_leg(traffic, request.number)
     load = traffic.loads[request.load]
     settings = traffic.settings
     first_piece = count_bits((pieces & -pieces) - 1)
@@ -96,18 +102,18 @@ def start_leg(
     leg.traffic_class = load.traffic_class
     leg.max_rate = UNLIMITED
     leg.is_in_memory = is_relay
-    left_ns = settings.deadline_ns - age_ns(traffic.progress, request)
+    left_ns = settings.deadline_ns - compute_age_ns(traffic.progress, request)
     leg.expires_ns = now_ns + min(left_ns, settings.attempt_timeout_ns or left_ns)
     first_disk = table.disks[group, first_piece]
     if table.disk_states[first_disk] != READABLE or leg.server != table.server_of[first_disk]:
-        block(traffic, leg, caller_of(traffic, request))
+        block(traffic, leg, compute_caller_row(traffic, request))
         return 0
     if size_bytes <= 0:
         leg.state = ENDING
         pieces = 0
     elif not leg.is_write and not is_relay and leg.traffic_class != BACKGROUND:
         # No client reads a parity while its stripe is whole.
-        is_data = data_count(table) == 1 or first_piece < data_count(table)
+        is_data = get_data_count(table) == 1 or first_piece < get_data_count(table)
         leg.is_in_memory = is_data and request.age_bytes < traffic.machines[leg.server].horizon_bytes
         traffic.progress.hits += traffic.progress.weight * leg.is_in_memory
         traffic.progress.misses += traffic.progress.weight * (not leg.is_in_memory)
@@ -116,7 +122,7 @@ def start_leg(
     primary_ns = 0
     secondaries_ns = 0
     while pieces:
-        piece = _next_in_pipeline(table, traffic, group, pieces, previous.zone)
+        piece = _choose_next_in_pipeline(table, traffic, group, pieces, previous.zone)
         pieces ^= 1 << piece
         disk = traffic.disks[table.disks[group, piece]]
         server = int(table.server_of[disk.number])
@@ -131,7 +137,7 @@ def start_leg(
         # A write is opened and committed. Each time, the client calls the primary, and that calls all secondaries.
         # The piece of a stripe takes one call.
         sender = caller if piece == first_piece else leg.server
-        calls = 2 if leg.is_write and data_count(table) == 1 else 1
+        calls = 2 if leg.is_write and get_data_count(table) == 1 else 1
         calls_ns = 0
         for call in range(calls):
             calls_ns += call_ns(traffic, sender, server, request.draw + call, has_data=_is_inline(traffic, leg))
@@ -150,7 +156,7 @@ def start_leg(
         leg.ready_ns = max(leg.ready_ns, now_ns + path_ns)
     release(traffic, leg)
     # One way of one of its two calls passes on the clock, since a disk turns back to its bulk transfers in that pause.
-    has_commit = leg.is_write and data_count(table) == 1 and not leg.is_in_memory
+    has_commit = leg.is_write and get_data_count(table) == 1 and not leg.is_in_memory
     leg.commit_ns = (primary_ns + secondaries_ns) // 4 if has_commit else 0
     return primary_ns + secondaries_ns - leg.commit_ns
 
@@ -173,10 +179,10 @@ def _fail(table: Table, traffic: Traffic, leg: Leg, disk: int) -> None:
     if disk >= 0:
         leg.server = table.server_of[disk]
         for piece in range(group_width(table) if leg.is_write else 0):
-            if table.disks[request.chunk // data_count(table), piece] != disk:
+            if table.disks[request.chunk // get_data_count(table), piece] != disk:
                 leg.pieces &= ~(1 << piece)
         if table.disk_states[disk] != READABLE:
-            block(traffic, leg, caller_of(traffic, request))
+            block(traffic, leg, compute_caller_row(traffic, request))
             return
         if leg.rate or leg.finish_ns != traffic.progress.now_ns:
             # It has not spent this time as a stalled flow.
@@ -186,13 +192,13 @@ def _fail(table: Table, traffic: Traffic, leg: Leg, disk: int) -> None:
         # The latency counts an attempt only up to its timeout, which may have passed in a queue.
         request.extra_ns -= max(0, traffic.progress.now_ns - leg.expires_ns)
     request.outcome = TIMED_OUT
-    time_out(traffic, leg, caller_of(traffic, request), delay_ns)
+    schedule_timeout(traffic, leg, compute_caller_row(traffic, request), delay_ns)
 
 
 @inlined
 def _start_moving(traffic: Traffic, leg: Leg) -> None:
     now_ns = traffic.progress.now_ns
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     if _is_inline(traffic, leg):
         # The reply overlaps with the end of the disk's transfer, and its last packet crosses both NICs in turn.
         sender = traffic.hops[first].link
@@ -276,11 +282,11 @@ def review_legs(table: Table, traffic: Traffic) -> None:
         if leg.state == BLOCKED and stopped < 0 and not traffic.machines[leg.server].is_silent:
             leg.state = BACKING_OFF
             traffic.requests[leg.request].credit_ns = 0
-            for caller in (caller_of(traffic, traffic.requests[leg.request]), len(traffic.noticed_ns) - 1):
+            for caller in (compute_caller_row(traffic, traffic.requests[leg.request]), len(traffic.noticed_ns) - 1):
                 traffic.noticed_ns[caller, leg.server] = 0
             schedule(traffic, leg.number, now_ns)
         elif leg.state == FLOWING:
-            for row in range(first_hop(traffic, leg), first_hop(traffic, leg) + leg.hop_count):
+            for row in range(get_first_hop(traffic, leg), get_first_hop(traffic, leg) + leg.hop_count):
                 update_copies(traffic, link_at(traffic, row))
                 review_link(traffic, link_at(traffic, row))
             if stopped >= 0 and traffic.machines[table.server_of[stopped]].is_cut_off:

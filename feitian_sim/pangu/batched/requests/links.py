@@ -42,7 +42,7 @@ _DOWN = 1
 
 
 @inlined
-def first_hop(traffic: Traffic, leg: Leg) -> int:
+def get_first_hop(traffic: Traffic, leg: Leg) -> int:
     """Return the first of a leg's consecutive rows in ``hops``."""
     return leg.number * traffic.settings.max_hops
 
@@ -57,7 +57,7 @@ def link_at(traffic: Traffic, hop: int) -> Link:
 def add_hop(traffic: Traffic, leg: Leg, link: int) -> None:
     """Append a link, unless it is -1, to the path of a leg."""
     if link >= 0:
-        traffic.hops[first_hop(traffic, leg) + leg.hop_count].link = link
+        traffic.hops[get_first_hop(traffic, leg) + leg.hop_count].link = link
         leg.hop_count += 1
 
 
@@ -91,7 +91,7 @@ def _route(traffic: Traffic, source: Machine, target: Machine, draw: int) -> tup
 
 
 @inlined
-def _propagation_ns(traffic: Traffic, source: Machine, target: Machine) -> int:
+def _compute_propagation_ns(traffic: Traffic, source: Machine, target: Machine) -> int:
     settings = traffic.settings
     switch_links = 0 if source.rack == target.rack else 2 if settings.core_link < 0 else 3
     return int(2 * settings.nic_ns + switch_links * settings.switch_ns + traffic.zone_ns[source.zone, target.zone])
@@ -111,7 +111,7 @@ def add_route(traffic: Traffic, leg: Leg, source: Machine, target: Machine, draw
     add_hop(traffic, leg, core)
     add_hop(traffic, leg, rack_down)
     add_hop(traffic, leg, nic_down)
-    return _propagation_ns(traffic, source, target)
+    return _compute_propagation_ns(traffic, source, target)
 
 
 @inlined
@@ -131,14 +131,14 @@ def can_wait(traffic: Traffic, behind: int, has_waited: bool, link: Link) -> boo
     for _ in range(min(traffic.links[behind].flows, CROWD) if behind >= 0 else 0):
         leg = traffic.legs[traffic.hops[row].leg]
         row = traffic.hops[row].following
-        for other in range(first_hop(traffic, leg), first_hop(traffic, leg) + leg.hop_count):
+        for other in range(get_first_hop(traffic, leg), get_first_hop(traffic, leg) + leg.hop_count):
             if traffic.hops[other].link == link.number:
                 return False
     return True
 
 
 @inlined
-def mean_piece_bytes(settings: Settings, link: Link) -> float:
+def compute_mean_piece_bytes(settings: Settings, link: Link) -> float:
     """Return the size of the pieces on a busy link of the network, weighted by rate."""
     piece_bytes = (link.piece_rate + link.copy_rate * settings.link_piece_bytes) / (link.rate + link.copy_rate)
     return limit_segment_bytes(piece_bytes, link.capacity)
@@ -173,12 +173,12 @@ def call_ns(traffic: Traffic, caller: int, callee: int, draw: int, has_data: boo
     settings = traffic.settings
     if caller == callee:
         return 2 * settings.proxies_ns
-    total_ns = 2.0 * (settings.proxies_ns + _propagation_ns(traffic, source, target))
+    total_ns = 2.0 * (settings.proxies_ns + _compute_propagation_ns(traffic, source, target))
     servers = traffic.noticed_ns.shape[1]
     if caller >= servers > callee and not traffic.is_connected[(caller - servers) * servers + callee]:
         traffic.is_connected[(caller - servers) * servers + callee] = True
         # The handshake of a first contact. In a window, that request stands for many that have a connection.
-        total_ns += 2.0 * _propagation_ns(traffic, source, target) * (traffic.progress.weight <= 1)
+        total_ns += 2.0 * _compute_propagation_ns(traffic, source, target) * (traffic.progress.weight <= 1)
     total_ns += settings.threads_ns * (source.slowdown + target.slowdown - 2.0)
     for _ in range(0 if settings.has_fast_calls else 1 if has_data else 2):
         behind = -1
@@ -194,7 +194,7 @@ def call_ns(traffic: Traffic, caller: int, callee: int, draw: int, has_data: boo
             )
             if queues_flows(link) and not backlog_ns and can_wait(traffic, behind, has_waited, link):
                 phase = derive_draw(draw, number) / (1 << 31) * max(1.0, link.capacity / (link.rate + link.copy_rate))
-                total_ns += max(0.0, 1.0 - phase) * mean_piece_bytes(settings, link) / link.capacity
+                total_ns += max(0.0, 1.0 - phase) * compute_mean_piece_bytes(settings, link) / link.capacity
                 behind = number
                 has_waited = phase < 1.0
         source, target = target, source
@@ -289,7 +289,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
 def find_allowed_rate(traffic: Traffic, leg: Leg) -> float:
     """Return the rate that the present shares of its links give a flow."""
     rate = leg.max_rate
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     for row in range(first, first + leg.hop_count):
         link = link_at(traffic, row)
         rate = min(rate, link.capacity, leg.weight * link.share)
@@ -315,7 +315,7 @@ def _add_rate(traffic: Traffic, leg: Leg, link: Link, rate: float) -> None:
 def set_rate(traffic: Traffic, leg: Leg, rate: float) -> None:
     """Change the rate of a flow. If it gets slower, its timer stays, and is set again when it expires."""
     now_ns = traffic.progress.now_ns
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     _settle(leg, now_ns)
     for row in range(first, first + leg.hop_count):
         _add_rate(traffic, leg, link_at(traffic, row), rate - leg.rate)
@@ -378,7 +378,7 @@ def share_links(traffic: Traffic) -> None:
 @inlined
 def start_flow(traffic: Traffic, leg: Leg) -> None:
     """Start to move the bytes of a leg over its path."""
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     free_ns = 0
     now_ns = traffic.progress.now_ns
     for row in range(first, first + leg.hop_count):
@@ -419,7 +419,7 @@ def count_bytes(traffic: Traffic, leg: Leg) -> None:
     """Add the bytes that a leg has moved since the last call to the counters of its links and disks."""
     _settle(leg, traffic.progress.now_ns)
     moved_bytes = max(0, leg.size_bytes - int(leg.left_bytes) - leg.counted_bytes)
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     leg.counted_bytes += moved_bytes
     for row in range(first, first + leg.hop_count):
         link = link_at(traffic, row)
@@ -438,7 +438,7 @@ def count_bytes(traffic: Traffic, leg: Leg) -> None:
 def stop_flow(traffic: Traffic, leg: Leg) -> None:
     """Take a flow that has ended or failed off its links."""
     count_bytes(traffic, leg)
-    first = first_hop(traffic, leg)
+    first = get_first_hop(traffic, leg)
     for row in range(first, first + leg.hop_count):
         hop = traffic.hops[row]
         link = traffic.links[hop.link]

@@ -61,8 +61,14 @@ from feitian_sim.pangu.batched.requests.state import (
     Request,
     Traffic,
 )
-from feitian_sim.pangu.batched.requests.timers import age_ns, derive_draw, free_leg, new_leg, pop_timer, wait
-from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, find_primary, group_width, piece_size
+from feitian_sim.pangu.batched.requests.timers import allocate_leg, compute_age_ns, derive_draw, free_leg, pop_timer, wait
+from feitian_sim.pangu.batched.table.pieces import (
+    compute_piece_bytes,
+    count_bits,
+    find_primary,
+    get_data_count,
+    group_width,
+)
 from feitian_sim.pangu.batched.table.state import READABLE, Table
 from feitian_sim.pangu.content.stripe_units import count_bytes_before
 from feitian_sim.pangu.record import Rows
@@ -138,7 +144,7 @@ def _admit(traffic: Traffic, arrival: Arrival) -> int:
 def _finish(traffic: Traffic, request: Request, outcome: int) -> None:
     load = request.load
     weight = request.weight or traffic.progress.weight
-    latency_ns = age_ns(traffic.progress, request)
+    latency_ns = compute_age_ns(traffic.progress, request)
     if latency_ns > traffic.settings.deadline_ns:
         # Its client gave up while it was waiting for a disk.
         latency_ns = traffic.settings.deadline_ns
@@ -174,15 +180,15 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
         server, caller = draw_silent_server(table, traffic, request)
         if server >= 0:
             request.excluded_server = -1 if traffic.settings.avoid_ns else server
-            leg = new_leg(traffic, request.number)
+            leg = allocate_leg(traffic, request.number)
             leg.server = server
             leg.is_write = True
             block(traffic, leg, caller)
             return True
-        if data_count(table) > 1:
+        if get_data_count(table) > 1:
             # A stripe has no primary.
             return False
-        peer = max(0, get_listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
+        peer = max(0, get_listed_server(table, traffic, request, request.chunk // get_data_count(table), piece=0))
     charge_lookup(traffic, peer)
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)
@@ -198,12 +204,12 @@ def _back_off(traffic: Traffic, request: Request) -> bool:
     """Pause a request before it asks the master again. Return False if its deadline leaves no time for that."""
     request.draw = derive_draw(request.draw, NEXT_DRAW)
     delay_ns = int(request.backoff_ns * (0.5 + request.draw / (1 << 31)))
-    if age_ns(traffic.progress, request) + delay_ns >= traffic.settings.deadline_ns:
+    if compute_age_ns(traffic.progress, request) + delay_ns >= traffic.settings.deadline_ns:
         return False
     request.backoff_ns = min(2 * request.backoff_ns, traffic.settings.max_backoff_ns)
     request.phase = ALLOCATE if traffic.loads[request.load].is_write else LOCATE
     request.located_ns = NEVER
-    leg = new_leg(traffic, request.number)
+    leg = allocate_leg(traffic, request.number)
     leg.state = BACKING_OFF
     wait(traffic, leg, delay_ns)
     return True
@@ -226,7 +232,7 @@ def _plan_step(table: Table, traffic: Traffic, request: Request, group: int, own
     max_bytes = min(request.left_bytes, load.max_step_bytes)
     request.step_bytes = 0
     request.wanted_pieces = 0
-    for piece in range(own, data_count(table) if load.is_striped else own + 1):
+    for piece in range(own, get_data_count(table) if load.is_striped else own + 1):
         part_bytes = min(max_bytes - request.step_bytes, int(table.lengths[group, piece]) - offset_bytes)
         request.wanted_pieces |= int(part_bytes > 0) << piece
         request.step_bytes = request.step_bytes + part_bytes
@@ -235,12 +241,12 @@ def _plan_step(table: Table, traffic: Traffic, request: Request, group: int, own
         return
     request.stripe_bytes = 0
     request.stripe_offset_bytes = request.offset_bytes
-    for piece in range(data_count(table)):
+    for piece in range(get_data_count(table)):
         request.stripe_bytes += int(table.lengths[group, piece])
         request.stripe_offset_bytes += int(table.lengths[group, piece]) * int(piece < own)
     request.wanted_pieces = 0
-    for piece in range(data_count(table)):
-        low, high = _find_units(request, piece, data_count(table), load.unit_bytes)
+    for piece in range(get_data_count(table)):
+        low, high = _find_units(request, piece, get_data_count(table), load.unit_bytes)
         request.wanted_pieces |= int(low < high) << piece
 
 
@@ -252,13 +258,13 @@ def _find_range(table: Table, request: Request, group: int, own: int, pieces: in
     low = NEVER
     high = 0
     if unit_bytes:
-        for piece in range(data_count(table)):
+        for piece in range(get_data_count(table)):
             if pieces >> piece & 1:
-                start, end = _find_units(request, piece, data_count(table), unit_bytes)
+                start, end = _find_units(request, piece, get_data_count(table), unit_bytes)
                 low = min(low, start)
                 high = max(high, end)
         return min(low, high), high
-    for piece in range(own, data_count(table) if pieces else own):
+    for piece in range(own, get_data_count(table) if pieces else own):
         length = int(table.lengths[group, piece])
         if pieces >> piece & 1:
             low = min(low, start)
@@ -277,7 +283,7 @@ def _is_forwarded(traffic: Traffic, request: Request) -> bool:
 @inlined
 def _start_step(table: Table, traffic: Traffic, request: Request, group: int, own: int, pieces: int) -> None:
     load = traffic.loads[request.load]
-    data_pieces = data_count(table)
+    data_pieces = get_data_count(table)
     calls_ns = 0
     decoded = 0 if data_pieces == 1 or load.is_write else request.wanted_pieces & ~pieces & ~request.read_pieces
     caller = request.client
@@ -304,7 +310,7 @@ def _start_step(table: Table, traffic: Traffic, request: Request, group: int, ow
         elif data_pieces > 1 and not load.is_write:
             # Its own part and the range to decode, as one range. It may be shorter than the chunk to decode.
             start, end = _find_range(table, request, group, own, request.wanted_pieces & taken | decoded, load.unit_bytes)
-            size_bytes = min(end, piece_size(table, group, piece)) - start
+            size_bytes = min(end, compute_piece_bytes(table, group, piece)) - start
         calls_ns = max(calls_ns, start_leg(table, traffic, request, group, taken, size_bytes, caller, is_relay))
         pieces ^= taken
     request.extra_ns += calls_ns + (0 if is_relay else load.step_ns)
@@ -324,8 +330,8 @@ def _continue_request(table: Table, traffic: Traffic, request: Request) -> int:
         return FULL
     settings = traffic.settings
     is_write = traffic.loads[request.load].is_write
-    group = request.chunk // data_count(table)
-    own = request.chunk % data_count(table)
+    group = request.chunk // get_data_count(table)
+    own = request.chunk % get_data_count(table)
     pieces = 0
     if request.chunk >= 0 and request.phase == TRANSFER:
         _plan_step(table, traffic, request, group, own)
@@ -339,7 +345,7 @@ def _continue_request(table: Table, traffic: Traffic, request: Request) -> int:
     request.setback = 0
     request.failures += int(has_failed or not pieces)
     failure = TIMED_OUT if pieces or request.outcome == TIMED_OUT else UNAVAILABLE
-    if age_ns(traffic.progress, request) >= settings.deadline_ns or 0 < settings.max_attempts <= request.failures:
+    if compute_age_ns(traffic.progress, request) >= settings.deadline_ns or 0 < settings.max_attempts <= request.failures:
         return failure
     if not pieces:
         request.failed_pieces = 0
@@ -375,7 +381,7 @@ def _end_leg(table: Table, traffic: Traffic, leg: Leg) -> int:
     request.is_at_primary = _is_forwarded(traffic, request) and not request.is_at_primary and not request.setback
     if not request.setback and not request.is_at_primary:
         is_write = traffic.loads[request.load].is_write
-        data_pieces = data_count(table)
+        data_pieces = get_data_count(table)
         group = request.chunk // data_pieces
         chunk = request.chunk
         decoded = request.wanted_pieces & ~request.read_pieces
@@ -411,10 +417,10 @@ def _end_leg(table: Table, traffic: Traffic, leg: Leg) -> int:
 def _prefetch_arrivals(table: Table, traffic: Traffic, arrivals: Rows[Arrival], admitted: int) -> None:
     later = arrivals[min(admitted + _AHEAD, len(arrivals) - 1)]
     sooner = arrivals[min(admitted + 1, len(arrivals) - 1)]
-    prefetch(table.disks, later.chunk // data_count(table))
-    prefetch(table.lengths, later.chunk // data_count(table))
+    prefetch(table.disks, later.chunk // get_data_count(table))
+    prefetch(table.lengths, later.chunk // get_data_count(table))
     prefetch(traffic.locations, find_location(traffic, sooner)[1])
-    for piece in range(group_width(table) if sooner.chunk >= 0 and data_count(table) == 1 else 0):
+    for piece in range(group_width(table) if sooner.chunk >= 0 and get_data_count(table) == 1 else 0):
         prefetch(traffic.disks, table.disks[sooner.chunk, piece], lines=2)
         prefetch(traffic.last_ranks, table.disks[sooner.chunk, piece])
 

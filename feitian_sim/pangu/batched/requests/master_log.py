@@ -11,7 +11,7 @@ from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.disks import queue_sync, release
 from feitian_sim.pangu.batched.requests.links import call_ns, queue_message
 from feitian_sim.pangu.batched.requests.state import LOG_REPLYING, LOG_SYNCING, Leg, Request, Traffic
-from feitian_sim.pangu.batched.requests.timers import derive_draw, free_leg, new_leg, schedule
+from feitian_sim.pangu.batched.requests.timers import allocate_leg, derive_draw, free_leg, schedule
 
 #: The round trips of a lookup: open a session in Nuwa, forward it to the leader, replicate it, and read the address.
 _LOOKUP_CALLS = 4
@@ -93,7 +93,7 @@ def advance_log(traffic: Traffic) -> None:
     for number in range(len(members)):
         member = members[number]
         if member.is_up and not member.is_syncing and member.written < log.proposed:
-            leg = new_leg(traffic, request=-1)
+            leg = allocate_leg(traffic, request=-1)
             leg.state = LOG_SYNCING
             leg.member = number
             leg.batch = log.proposed

@@ -13,8 +13,8 @@ from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import (
     CROWD,
     can_wait,
-    first_hop,
-    mean_piece_bytes,
+    compute_mean_piece_bytes,
+    get_first_hop,
     queues_flows,
     update_copies,
 )
@@ -168,7 +168,7 @@ def send_message(traffic: Traffic, leg: Leg) -> None:
     # Each wait ends the loop, and a later call continues it.
     has_waited = True
     while start_ns == now_ns and leg.hops_done < leg.hop_count:
-        link = traffic.links[traffic.hops[first_hop(traffic, leg) + leg.hops_done].link]
+        link = traffic.links[traffic.hops[get_first_hop(traffic, leg) + leg.hops_done].link]
         if not link.capacity:
             leg.expires_ns = min(leg.expires_ns, now_ns + traffic.settings.stall_ns)
             leg.finish_ns = leg.expires_ns
@@ -185,7 +185,7 @@ def send_message(traffic: Traffic, leg: Leg) -> None:
             break
         if has_bulk(traffic, link.number):
             turns = traffic.turns[link.number]
-            piece_bytes = mean_piece_bytes(traffic.settings, link)
+            piece_bytes = compute_mean_piece_bytes(traffic.settings, link)
             bulk_ns = turns.first_piece_ns
             if queues_flows(link) and can_wait(traffic, leg.behind, has_waited, link):
                 bulk_ns = read_bulk_clock_ns(turns, now_ns)

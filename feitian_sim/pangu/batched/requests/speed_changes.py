@@ -9,7 +9,7 @@ from __future__ import annotations
 from feitian_sim.hardware.turns import rescale_time, rescale_turns
 from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Floats
-from feitian_sim.pangu.batched.requests.links import first_hop, link_at
+from feitian_sim.pangu.batched.requests.links import get_first_hop, link_at
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING, POSITIONING, SENDING, UNLIMITED, Disk, Leg, Traffic
 from feitian_sim.pangu.batched.requests.timers import reschedule, schedule
 
@@ -64,7 +64,7 @@ def _rescale_message(traffic: Traffic, leg: Leg, ratios: Floats) -> None:
     now_ns = traffic.progress.now_ns
     due_ns = traffic.timers[traffic.timer_positions[leg.number]].time_ns
     for hop in range(leg.hops_done):
-        link = link_at(traffic, first_hop(traffic, leg) + hop)
+        link = link_at(traffic, get_first_hop(traffic, leg) + hop)
         ratio = ratios[link.number]
         if ratio != 1.0 and due_ns <= link.free_ns and leg.finish_ns != leg.expires_ns:
             leg.finish_ns = rescale_time(leg.finish_ns, now_ns, ratio)

@@ -66,7 +66,7 @@ def reschedule(traffic: Traffic, owner: int, time_ns: int) -> None:
 
 
 @inlined
-def new_leg(traffic: Traffic, request: int) -> Leg:
+def allocate_leg(traffic: Traffic, request: int) -> Leg:
     """Take an unused leg for a request, or for the master's log if ``request`` is -1."""
     traffic.progress.free_legs -= 1
     leg: Leg = traffic.legs[traffic.free_legs[traffic.progress.free_legs]]
@@ -97,13 +97,13 @@ def derive_draw(draw: int, number: int) -> int:
 
 
 @inlined
-def age_ns(progress: Progress, request: Request) -> int:
+def compute_age_ns(progress: Progress, request: Request) -> int:
     """Return the latency of a request so far."""
     return progress.now_ns - request.start_ns + request.extra_ns
 
 
 @inlined
-def caller_of(traffic: Traffic, request: Request | Arrival) -> int:
+def compute_caller_row(traffic: Traffic, request: Request | Arrival) -> int:
     """Return the row of a request's client in ``noticed_ns``."""
     return int((request.client - traffic.noticed_ns.shape[1]) * len(traffic.loads) + request.load)
 
@@ -118,18 +118,18 @@ def wait(traffic: Traffic, leg: Leg, delay_ns: int) -> None:
     request.weight = request.weight or traffic.progress.weight
     if traffic.loads[request.load].is_closed:
         # A client has time for only so many such requests.
-        lasts_ns = age_ns(traffic.progress, request) + delay_ns - passed_ns
+        lasts_ns = compute_age_ns(traffic.progress, request) + delay_ns - passed_ns
         request.weight = min(request.weight, max(1.0, traffic.progress.segment_ns / max(1, lasts_ns)))
     schedule(traffic, leg.number, traffic.progress.now_ns + delay_ns - passed_ns)
 
 
-def time_out(traffic: Traffic, leg: Leg, caller: int, delay_ns: int) -> None:
+def schedule_timeout(traffic: Traffic, leg: Leg, caller: int, delay_ns: int) -> None:
     """Fail a leg after ``delay_ns`` or, if its server is cut off, together with the caller's earlier calls."""
     settings = traffic.settings
     server = traffic.machines[leg.server]
     real_ns = traffic.progress.now_ns + traffic.progress.skipped_ns
     noticed_ns = traffic.noticed_ns[caller, leg.server]
-    left_ns = max(0, settings.deadline_ns - age_ns(traffic.progress, traffic.requests[leg.request]))
+    left_ns = max(0, settings.deadline_ns - compute_age_ns(traffic.progress, traffic.requests[leg.request]))
     delay_ns = min(delay_ns, left_ns, settings.attempt_timeout_ns or delay_ns)
     # A writer reaches its secondaries through the connections of changing primaries.
     is_striped = traffic.loads[traffic.requests[leg.request].load].is_striped

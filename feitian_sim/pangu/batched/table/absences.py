@@ -26,7 +26,7 @@ class Absences:
 
     def note_dead(self, server: int) -> None:
         """Remember the pieces of a server that is declared dead."""
-        for disk in self._table.disks_of(server):
+        for disk in self._table.get_server_disks(server):
             rows = self._table.on_disk(disk)
             self._held[disk] = rows, (self._table.arrays.disks[rows] == disk).argmax(axis=1)
 

@@ -36,7 +36,7 @@ class ContentsOfDisk:
         groups = self._table.on_disk(self._disk)
         if not len(groups):
             return None
-        ends = np.cumsum(self._table.weights_of(groups))
+        ends = np.cumsum(self._table.get_weights(groups))
         group = int(groups[np.searchsorted(ends, int(uniform * ends[-1]), side="right")])
         self._destroy(self._disk, group)
         return f"{'stripe' if self._table.scheme.is_code else 'chunk'} {group}"

@@ -230,7 +230,7 @@ class GroupTable:
         sizes[:, : lengths.shape[1]] = lengths
         return round_up(sizes, self.counts.allocation_unit_bytes or 1)
 
-    def weights_of(self, groups: Column) -> Ints:
+    def get_weights(self, groups: Column) -> Ints:
         """Return the number of real chunks or stripes for which each of these rows stands."""
         weights = self.arrays.weights
         return weights[groups].astype(np.int64) if len(weights) else np.ones(len(groups), dtype=np.int64)
@@ -277,7 +277,7 @@ class GroupTable:
         """The running totals."""
         return self.arrays.counts
 
-    def disks_of(self, server: int) -> range:
+    def get_server_disks(self, server: int) -> range:
         """The disks of a server."""
         return range(self.first_disk[server], self.first_disk[server + 1])
 
@@ -302,21 +302,21 @@ class GroupTable:
 
     def on_server(self, server: int) -> Numbers:
         """Return the chunks or stripes that have a replica or fragment on ``server``, each once, in ascending order."""
-        groups = self.pieces_on(server)
+        groups = self.list_piece_groups(server)
         return sort_distinct(groups) if self.shares_servers else groups
 
-    def pieces_on(self, server: int) -> Numbers:
+    def list_piece_groups(self, server: int) -> Numbers:
         """Return the chunk or stripe of each replica or fragment on ``server``, in ascending order.
 
         That is the explicit master's order. In the order of the disks, a queue would work on one disk at a time.
         """
-        return np.sort(np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_disk, self.disks_of(server))]))
+        return np.sort(np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_disk, self.get_server_disks(server))]))
 
     def list_movable(self, server: int) -> Ints:
         """Return those of :meth:`on_server` that have all their pieces and no pending copy."""
         table = self.arrays
         parts = [np.zeros(0, dtype=np.int32)]
-        for disk in self.disks_of(server):
+        for disk in self.get_server_disks(server):
             if table.entries[disk] > 2 * table.held_rows[disk]:
                 parts.append(self.on_disk(disk))
             elif table.entries[disk]:
@@ -423,7 +423,7 @@ class GroupTable:
         """Histogram of chunks or stripes by unreadable replicas or fragments; last bin: lost or unavailable."""
         found = self.arrays.by_gone.copy()
         for server in self._find_down_holders():
-            for disk in self.disks_of(server):
+            for disk in self.get_server_disks(server):
                 table_loops.count_unreadable(self.arrays, disk, self.on_disk(disk), found)
         found[-1] += self.counts.lost_groups
         return found
@@ -433,11 +433,11 @@ class GroupTable:
         """Whether any replica or erasure-coded fragment is destroyed or currently unreadable."""
         return bool(self.degraded_count) or any(map(self.count_pieces_on, self._down))
 
-    def under_replicated_chunks(self) -> int:
+    def count_under_replicated_chunks(self) -> int:
         """Count the data chunks whose replica set or stripe has a destroyed or unreadable member."""
         groups = sort_distinct(self._find_degraded(), *map(self.on_server, self._find_down_holders()))
         chunks = np.count_nonzero(self.arrays.lengths[groups], axis=1) if self.scheme.is_code else 1
-        return int((chunks * self.weights_of(groups)).sum())
+        return int((chunks * self.get_weights(groups)).sum())
 
     def has_blocked(self) -> bool:
         """Return whether some chunk or stripe could be read or decoded, but is below the minimum of its group."""
@@ -445,7 +445,7 @@ class GroupTable:
             return False
         return bool(self.count_by_missing()[self.scheme.width - self.counts.active_pieces + 1 : -1].any())
 
-    def unreadable_chunks(self) -> int:
+    def count_unreadable_chunks(self) -> int:
         """Chunks of data that cannot be read or decoded now, lost ones included."""
         unavailable = self.counts.unavailable_groups
         lost = self.counts.lost_chunks

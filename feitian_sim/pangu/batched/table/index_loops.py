@@ -7,14 +7,14 @@ import numpy as np
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
 from feitian_sim.pangu.batched.table.pieces import (
+    compute_piece_bytes,
+    get_row_weight,
     holds_piece,
-    piece_size,
     round_to_units,
-    row_weight,
 )
 from feitian_sim.pangu.batched.table.state import GONE, PAGE, Table
-from feitian_sim.pangu.placement.disks import ATTEMPTS, other_rank
-from feitian_sim.pangu.placement.disks import position as disk_position
+from feitian_sim.pangu.placement.disks import ATTEMPTS, compute_retry_rank
+from feitian_sim.pangu.placement.disks import compute_position as disk_position
 
 _LINE_BYTES = 64
 
@@ -49,8 +49,8 @@ def put_piece(table: Table, group: int, piece: int, disk: int, size_bytes: int) 
     """Record that ``disk`` stores a piece, of ``size_bytes`` in each real group."""
     table.disks[group, piece] = disk
     table.held_rows[disk] += 1
-    table.held[disk] += row_weight(table, group)
-    table.used_bytes[disk] += row_weight(table, group) * round_to_units(table, size_bytes)
+    table.held[disk] += get_row_weight(table, group)
+    table.used_bytes[disk] += get_row_weight(table, group) * round_to_units(table, size_bytes)
     _enter(table, disk, group)
 
 
@@ -58,8 +58,8 @@ def put_piece(table: Table, group: int, piece: int, disk: int, size_bytes: int) 
 def take_piece(table: Table, group: int, disk: int, size_bytes: int) -> None:
     """Free the space of a piece. Its index entry stays until the disk is empty."""
     table.held_rows[disk] -= 1
-    table.held[disk] -= row_weight(table, group)
-    table.used_bytes[disk] -= row_weight(table, group) * round_to_units(table, size_bytes)
+    table.held[disk] -= get_row_weight(table, group)
+    table.used_bytes[disk] -= get_row_weight(table, group) * round_to_units(table, size_bytes)
     if not table.held_rows[disk]:
         _clear(table, disk)
 
@@ -98,7 +98,7 @@ def write_index(table: Table, disk: int, groups: Numbers) -> None:
 
 
 @inlined
-def _disk_at(point: float, lowest: int, count: int, ends: Floats) -> int:
+def _locate_disk(point: float, lowest: int, count: int, ends: Floats) -> int:
     """Return the disk, of ``count`` from ``lowest`` on, whose share of [0, 1) contains ``point``."""
     disk = lowest + int(point * count)
     while ends[disk] <= point:
@@ -127,8 +127,8 @@ def deal(
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
             server = servers[row, piece]
-            piece_bytes = piece_size(table, first + row, piece)
-            size_bytes = row_weight(table, first + row) * round_to_units(table, piece_bytes)
+            piece_bytes = compute_piece_bytes(table, first + row, piece)
+            size_bytes = get_row_weight(table, first + row) * round_to_units(table, piece_bytes)
             rank = dealt[server]
             dealt[server] += 1
             lowest = first_disk[server]
@@ -144,8 +144,8 @@ def deal(
             if is_given:
                 disk = lowest + given[row, piece]
             for attempt in range(0 if is_given else ATTEMPTS + count):
-                point = disk_position(server, rank if is_first else other_rank(rank, attempt, count), count)
-                disk = _disk_at(point, lowest, count, ends) if attempt < ATTEMPTS else lowest + attempt - ATTEMPTS
+                point = disk_position(server, rank if is_first else compute_retry_rank(rank, attempt, count), count)
+                disk = _locate_disk(point, lowest, count, ends) if attempt < ATTEMPTS else lowest + attempt - ATTEMPTS
                 if not holds_piece(table, first + row, disk, before):
                     break
             if table.used_bytes[disk] + size_bytes > room_bytes[disk] or holds_piece(table, first + row, disk, before):

@@ -21,7 +21,7 @@ from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, ROWS_PER_GROU
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import choose_disks, choose_servers, cut, explain_overfull, prepare, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.disks import boundaries
+from feitian_sim.pangu.placement.disks import compute_boundaries
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
 from feitian_sim.pangu.placement.initial_fill import deal_to_groups, weigh_groups_by_fill
 from feitian_sim.pangu.placement.policy import PlacementPolicy
@@ -51,7 +51,7 @@ class Layout:
     #: Whether weighted rows were dealt to copysets, so that servers differ only as much as with the real chunks.
     has_real_scatter: bool = False
 
-    def file_sizes(self, config: PanguConfig) -> Ints:
+    def redraw_file_sizes(self, config: PanguConfig) -> Ints:
         """Draw the sizes of the table's files again, in bytes: int64[files / weight]."""
         parts = _draw_file_sizes(deepcopy(self.file_stream), config.dataset, self.weight) if config.dataset else ()
         return np.concatenate([np.zeros(0, dtype=np.int64), *parts])
@@ -96,10 +96,10 @@ class Layout:
         """Bytes on each disk."""
         return self.table.arrays.used_bytes[:-1]
 
-    def servers(self) -> Numbers:
+    def build_server_table(self) -> Numbers:
         """Return a new array with the server of each replica or fragment: int32[chunks or stripes, width]."""
         servers = np.empty(self.disks.shape, dtype=np.int32)
-        for block in surveyed_layout.blocks(len(servers)):
+        for block in surveyed_layout.split_into_blocks(len(servers)):
             for piece, disks in enumerate(self.disks[block].T):
                 servers[block, piece] = self.server_of.take(disks)
         return servers
@@ -108,7 +108,7 @@ class Layout:
         """Return the rows as a survey takes them. No run may have changed the table."""
         return surveyed_layout.Layout(
             view=self.view,
-            rows=self.servers(),
+            rows=self.build_server_table(),
             lengths=self.lengths.ravel()[: self.chunks // self.weight],
             code=config.code,
             unit_bytes=config.allocation_unit,
@@ -175,7 +175,7 @@ def _draw_file_sizes(stream: Stream, config: DatasetConfig, weight: int) -> Iter
     missing = -(-config.bytes // weight)
     while missing > 0:
         count = min(_BLOCK, int(missing / max(config.file_size.compute_mean(), 1.0) * 1.05) + 16)
-        sizes = np.maximum(config.file_size.samples(stream, count), 1)
+        sizes = np.maximum(config.file_size.draw_samples(stream, count), 1)
         sizes = sizes[: int(np.searchsorted(np.cumsum(sizes), missing)) + 1]
         missing -= int(sizes.sum())
         sizes[-1] += min(missing, 0)
@@ -236,7 +236,7 @@ def _place(
     has_real_scatter = weight > 1
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
-    ends = np.concatenate([boundaries(of_server) for of_server in sizes])
+    ends = np.concatenate([compute_boundaries(of_server) for of_server in sizes])
     dealt = np.zeros(view.count, dtype=np.int64)
     width = table.scheme.width
     for first in range(0, len(table), _BLOCK // width):

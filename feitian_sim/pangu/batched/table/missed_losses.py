@@ -49,5 +49,5 @@ class MissedLosses:
             if (domain[servers] == domain[servers[0]]).all():
                 # By disk. The last entry is the place of destroyed pieces.
                 is_lost = np.append(domain[self._layout.server_of] == domain[servers[0]], True)
-                return not scheme.fatal(is_lost[arrays.disks[rows]] @ (1 << np.arange(scheme.width))).any()
+                return not scheme.mask_fatal(is_lost[arrays.disks[rows]] @ (1 << np.arange(scheme.width))).any()
         return False

@@ -24,7 +24,7 @@ def group_width(table: Table) -> int:
 
 
 @inlined
-def data_count(table: Table) -> int:
+def get_data_count(table: Table) -> int:
     """Return the number of data chunks in a group."""
     return int(table.lengths.shape[1])
 
@@ -47,13 +47,13 @@ def count_bits(mask: int) -> int:
 
 
 @inlined
-def loss_margin(table: Table, missing: int) -> int:
+def compute_loss_margin(table: Table, missing: int) -> int:
     """Return how many more replicas or fragments can safely be lost; negative if data is already lost."""
     spare: int = table.counts.global_parities - count_bits(missing)
     if not has_local_groups(table):
         return spare
     is_exposed = False
-    for parity in range(data_count(table), table.counts.first_global_parity):
+    for parity in range(get_data_count(table), table.counts.first_global_parity):
         hit = missing & table.local[parity]
         spare += 1 if hit else 0
         is_exposed |= hit != 0 and hit != table.local[parity]
@@ -90,18 +90,18 @@ def round_to_units(table: Table, size_bytes: int) -> int:
 
 
 @inlined
-def row_weight(table: Table, group: int) -> int:
+def get_row_weight(table: Table, group: int) -> int:
     """Return the number of real chunks or stripes for which a row stands."""
     return int(table.weights[group]) if len(table.weights) else 1
 
 
 @inlined
-def piece_size(table: Table, group: int, piece: int) -> int:
+def compute_piece_bytes(table: Table, group: int, piece: int) -> int:
     """Return the bytes of one real piece. One that is not a data chunk is as long as the longest."""
-    if piece < data_count(table):
+    if piece < get_data_count(table):
         return int(table.lengths[group, piece])
     longest = 0
-    for chunk in range(data_count(table)):
+    for chunk in range(get_data_count(table)):
         longest = max(longest, int(table.lengths[group, chunk]))
     return longest
 
@@ -144,12 +144,12 @@ def find_primary(table: Table, group: int, pieces: int) -> int:
 @inlined
 def tally_loss(table: Table, group: int, gone: int, by: int) -> None:
     """Add ``by`` (1 or -1) to the loss counters for a chunk or stripe with the loss bit mask ``gone``."""
-    by *= row_weight(table, group)
-    if loss_margin(table, gone) >= 0:
+    by *= get_row_weight(table, group)
+    if compute_loss_margin(table, gone) >= 0:
         table.by_gone[count_bits(gone)] += by
         return
     table.counts.lost_groups += by
-    for chunk in range(data_count(table)):
+    for chunk in range(get_data_count(table)):
         if is_unrecoverable(table, group, chunk, gone):
             table.counts.lost_chunks += by
             table.counts.lost_bytes += by * int(table.lengths[group, chunk])
@@ -162,7 +162,7 @@ def set_place(table: Table, group: int, place: int) -> None:
     table.by_place[state & PLACE_BITS] -= 1
     table.by_place[place] += 1
     if (place == IDLE) != (state & PLACE_BITS == IDLE):
-        table.counts.open_groups += row_weight(table, group) * (-1 if place == IDLE else 1)
+        table.counts.open_groups += get_row_weight(table, group) * (-1 if place == IDLE else 1)
     table.states[group] = state & ~PLACE_BITS | place
 
 
@@ -180,9 +180,9 @@ def mask_fixed_sources(table: Table, piece: int, unreadable: int) -> int:
     """Return the bit mask of fragments that a local reconstruction code reads for a rebuild; 0 if too few."""
     if is_local(table, piece, unreadable):
         return int(table.local[piece] & ~(1 << piece))
-    if loss_margin(table, unreadable) < 0:
+    if compute_loss_margin(table, unreadable) < 0:
         return 0
-    k = data_count(table)
+    k = get_data_count(table)
     sources = 0
     for source in range(group_width(table)):
         is_useless = k <= source < table.counts.first_global_parity and not table.local[source] & unreadable
@@ -195,8 +195,8 @@ def tally_risk(table: Table, group: int, change: int) -> None:
     """Add a group to the counts of degraded and critical ones (``change`` 1), or remove it before it changes (-1)."""
     unreadable = mask_missing(table, group, SILENT) if table.counts.tracks_risk else 0
     if unreadable:
-        groups = change * row_weight(table, group)
-        margin = loss_margin(table, unreadable)
+        groups = change * get_row_weight(table, group)
+        margin = compute_loss_margin(table, unreadable)
         table.counts.degraded_groups += groups
         table.by_unreadable[count_bits(unreadable) if margin >= 0 else group_width(table)] += groups
         if margin <= 0:

@@ -74,7 +74,7 @@ class RowSplitter:
         is_single = is_missing.any(axis=1) & (is_open[arrays.disks[rows]].sum(axis=1) == table.scheme.width - 1)
         rows = rows[is_single]
         pieces = is_missing[is_single].argmax(axis=1)
-        weights = table.weights_of(rows)
+        weights = table.get_weights(rows)
         new_counts = (weights - 1) // max_weight
         if not 0 < new_counts.sum() <= self._spare_rows:
             return None
@@ -106,7 +106,7 @@ class RowSplitter:
         arrays = self._table.arrays
         view = self._view
         is_peer = (view.rack == view.rack[server]) & (view.power_domain == view.power_domain[server])
-        candidates = sort_distinct(*map(self._table.pieces_on, np.flatnonzero(is_peer).tolist()))
+        candidates = sort_distinct(*map(self._table.list_piece_groups, np.flatnonzero(is_peer).tolist()))
         candidates = candidates[candidates < self._dataset_rows]
         candidate_disks = arrays.disks[candidates]
         is_on_peer = np.r_[is_peer, False][arrays.server_of[candidate_disks]]

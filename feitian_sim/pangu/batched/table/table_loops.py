@@ -6,16 +6,16 @@ from feitian_sim.kernel.jit.compiled import compiled, prefetch
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table.index_loops import put_piece, take_piece
 from feitian_sim.pangu.batched.table.pieces import (
+    compute_loss_margin,
+    compute_piece_bytes,
     count_bits,
-    data_count,
+    get_data_count,
+    get_row_weight,
     group_ahead,
     group_width,
     is_blocked,
     is_unrecoverable,
-    loss_margin,
     mask_missing,
-    piece_size,
-    row_weight,
     set_place,
     tally_loss,
     tally_risk,
@@ -47,13 +47,13 @@ def destroy(table: Table, disk: int, groups: Numbers) -> None:
         gone = mask_missing(table, group, GONE)
         for piece in range(group_width(table)):
             if table.disks[group, piece] == disk:
-                size_bytes = piece_size(table, group, piece)
+                size_bytes = compute_piece_bytes(table, group, piece)
                 tally_risk(table, group, -1)
                 table.disks[group, piece] = nowhere
                 tally_risk(table, group, 1)
                 take_piece(table, group, disk, size_bytes)
-                table.counts.destroyed_pieces += row_weight(table, group)
-                table.counts.destroyed_bytes += row_weight(table, group) * size_bytes
+                table.counts.destroyed_pieces += get_row_weight(table, group)
+                table.counts.destroyed_bytes += get_row_weight(table, group) * size_bytes
                 tally_loss(table, group, gone, -1)
                 tally_loss(table, group, gone | 1 << piece, 1)
     review(table, groups)
@@ -65,7 +65,7 @@ def put_pieces(table: Table, groups: Numbers, pieces: Ints, disks: Ints) -> int:
     for row, group in enumerate(groups):
         if not table.counts.free_pages:
             return row
-        size_bytes = piece_size(table, group, pieces[row])
+        size_bytes = compute_piece_bytes(table, group, pieces[row])
         old_disk = int(table.disks[group, pieces[row]])
         if table.disk_states[old_disk] != GONE:
             take_piece(table, group, old_disk, size_bytes)
@@ -92,7 +92,7 @@ def count_unwritten(table: Table, groups: Numbers) -> None:
         for piece in range(group_width(table)):
             if gone >> piece & 1:
                 table.counts.unwritten_pieces += 1
-                table.counts.unwritten_bytes += piece_size(table, group, piece)
+                table.counts.unwritten_bytes += compute_piece_bytes(table, group, piece)
 
 
 @compiled(lambda table, groups: 3 * len(groups) * group_width(table))
@@ -106,14 +106,14 @@ def delete(table: Table, groups: Numbers) -> tuple[int, int]:
     missing = 0
     for group in groups:
         gone = mask_missing(table, group, GONE)
-        if loss_margin(table, gone) < 0:
+        if compute_loss_margin(table, gone) < 0:
             continue
         tally_loss(table, group, gone, -1)
         tally_risk(table, group, -1)
         missing += count_bits(mask_missing(table, group, DEAD))
         for piece in range(group_width(table)):
-            size_bytes = piece_size(table, group, piece)
-            chunks += int(piece < data_count(table) and size_bytes > 0)
+            size_bytes = compute_piece_bytes(table, group, piece)
+            chunks += int(piece < get_data_count(table) and size_bytes > 0)
             if gone >> piece & 1:
                 table.counts.unwritten_pieces -= 1
                 table.counts.unwritten_bytes -= size_bytes
@@ -133,11 +133,11 @@ def review(table: Table, groups: Numbers) -> None:
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
         unreadable = mask_missing(table, group, SILENT)
-        is_out = loss_margin(table, unreadable) < 0 or is_blocked(table, unreadable)
-        is_out = is_out and loss_margin(table, mask_missing(table, group, GONE)) >= 0
+        is_out = compute_loss_margin(table, unreadable) < 0 or is_blocked(table, unreadable)
+        is_out = is_out and compute_loss_margin(table, mask_missing(table, group, GONE)) >= 0
         if (is_out or table.counts.unavailable_groups) and is_out != bool(table.states[group] & UNAVAILABLE):
             table.states[group] ^= UNAVAILABLE
-            table.counts.unavailable_groups += row_weight(table, group) * (1 if is_out else -1)
+            table.counts.unavailable_groups += get_row_weight(table, group) * (1 if is_out else -1)
 
 
 @compiled(lambda table, groups: len(groups) * group_width(table))
@@ -165,10 +165,12 @@ def count_unreadable(table: Table, disk: int, groups: Numbers, by_missing: Ints)
         first = 0
         while not (unreadable & ~gone) >> first & 1:
             first += 1
-        if table.disks[group, first] == disk and loss_margin(table, gone) >= 0:
-            weight = row_weight(table, group)
+        if table.disks[group, first] == disk and compute_loss_margin(table, gone) >= 0:
+            weight = get_row_weight(table, group)
             by_missing[count_bits(gone)] -= weight
-            by_missing[count_bits(unreadable) if loss_margin(table, unreadable) >= 0 else len(by_missing) - 1] += weight
+            by_missing[
+                count_bits(unreadable) if compute_loss_margin(table, unreadable) >= 0 else len(by_missing) - 1
+            ] += weight
 
 
 @compiled(lambda table, groups: len(groups) * group_width(table))
@@ -179,12 +181,12 @@ def count_unavailable_chunks(table: Table, groups: Numbers) -> int:
         prefetch(table.disks, group_ahead(groups, row))
         unreadable = mask_missing(table, group, SILENT)
         blocks = is_blocked(table, unreadable)
-        if blocks or loss_margin(table, unreadable) < 0:
+        if blocks or compute_loss_margin(table, unreadable) < 0:
             gone = mask_missing(table, group, GONE)
-            for chunk in range(data_count(table)):
-                is_lost = loss_margin(table, gone) < 0 and is_unrecoverable(table, group, chunk, gone)
+            for chunk in range(get_data_count(table)):
+                is_lost = compute_loss_margin(table, gone) < 0 and is_unrecoverable(table, group, chunk, gone)
                 is_out = (blocks and table.lengths[group, chunk] > 0) or is_unrecoverable(table, group, chunk, unreadable)
-                count += row_weight(table, group) if is_out and not is_lost else 0
+                count += get_row_weight(table, group) if is_out and not is_lost else 0
     return count
 
 
@@ -197,15 +199,15 @@ def recount(table: Table) -> tuple[int, int, int, int, int]:
         if table.states[group] == DELETED:
             continue
         gone = 0
-        weight = row_weight(table, group)
+        weight = get_row_weight(table, group)
         for piece in range(group_width(table)):
             if table.disks[group, piece] == nowhere:
                 gone |= 1 << piece
                 pieces += weight
-                size_bytes += weight * piece_size(table, group, piece)
+                size_bytes += weight * compute_piece_bytes(table, group, piece)
         if not gone:
             whole += weight
-        elif loss_margin(table, gone) < 0:
+        elif compute_loss_margin(table, gone) < 0:
             lost += weight
         else:
             degraded += weight
@@ -233,9 +235,9 @@ def assign(
         if was >= PLANNED or (ticket < 0 and was == IDLE):
             continue
         missing = mask_missing(table, group, DEAD)
-        left = loss_margin(table, missing)
+        left = compute_loss_margin(table, missing)
         is_lazy = 0 < lazy_below <= left + 1 and not table.states[group] & STARTED
-        if not missing or is_lazy or (left < 0 and loss_margin(table, mask_missing(table, group, GONE)) < 0):
+        if not missing or is_lazy or (left < 0 and compute_loss_margin(table, mask_missing(table, group, GONE)) < 0):
             table.states[group] &= 255 - STARTED - RETRIED
             set_place(table, group, IDLE)
             continue
@@ -290,6 +292,6 @@ def describe(table: Table, groups: Numbers, leaving: Ints, holders: Ints, found:
                 holders[row, count] = table.server_of[disk]
                 count += 1
         found[row, 0] = count
-        found[row, 1] = row_weight(table, group) * piece_size(table, group, group_width(table))
+        found[row, 1] = get_row_weight(table, group) * compute_piece_bytes(table, group, group_width(table))
         found[row, 2] = moving
-        found[row, 3] = loss_margin(table, missing)
+        found[row, 3] = compute_loss_margin(table, missing)

@@ -22,7 +22,7 @@ from collections.abc import Collection
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
-from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.lint.rules import estimate_chunk_count
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 
 #: By default, a dataset of up to this many pieces is not weighted.
@@ -87,7 +87,7 @@ def choose_weight(
     The machines ``absent`` join later, and do not count. ``is_assessed``: whether the table is for ``feitian
     durability``, which refines the rows itself.
     """
-    pieces = config.scheme.groups_for(chunk_count(config)) * config.scheme.width
+    pieces = config.scheme.count_groups(estimate_chunk_count(config)) * config.scheme.width
     if pieces <= (config.max_pieces or _SMALL):
         return 1
     kinds = _list_kinds(cluster, absent)
@@ -99,5 +99,5 @@ def choose_weight(
 
 def fit_to_groups(config: PanguConfig, weight: int, placement_groups: int) -> int:
     """Return a weight near ``weight`` with which each placement group has the same number of rows, and enough."""
-    each = config.scheme.groups_for(chunk_count(config)) / placement_groups
+    each = config.scheme.count_groups(estimate_chunk_count(config)) / placement_groups
     return math.ceil(each / max(ROWS_PER_GROUP, each // weight))

@@ -13,14 +13,14 @@ from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.pieces import data_count, holds_piece, piece_size, round_to_units
+from feitian_sim.pangu.batched.table.pieces import compute_piece_bytes, get_data_count, holds_piece, round_to_units
 from feitian_sim.pangu.batched.table.row_noise import RowNoise
 from feitian_sim.pangu.batched.table.state import DEAD, Table
 from feitian_sim.pangu.batched.table.write_history import WriteHistory
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import cut, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.disks import BALANCED_RATIO, boundaries
+from feitian_sim.pangu.placement.disks import BALANCED_RATIO, compute_boundaries
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, place_checked, place_many_checked
 from feitian_sim.pangu.placement.room import compute_headroom
 from feitian_sim.pangu.recovery.inactive_groups import GroupWrites
@@ -44,8 +44,8 @@ def _put_in_turn(
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
             server = servers[row, piece]
-            size_bytes = round_to_units(table, piece_size(table, first + row, piece))
-            earlier = piece if data_count(table) > 1 else 0
+            size_bytes = round_to_units(table, compute_piece_bytes(table, first + row, piece))
+            earlier = piece if get_data_count(table) > 1 else 0
             count = first_disk[server + 1] - first_disk[server]
             lowest = np.inf
             for disk in range(first_disk[server], first_disk[server + 1]):
@@ -246,7 +246,7 @@ class Ingest:
         copies = self._scheduler.copies
         if not len(self._ends):
             by_server = np.split(self._capacity_bytes, table.first_disk[1:-1])
-            self._ends = np.concatenate([boundaries(sizes.tolist()) for sizes in by_server])
+            self._ends = np.concatenate([compute_boundaries(sizes.tolist()) for sizes in by_server])
         # A failed disk does not even take an empty chunk.
         room_bytes = np.where(copies.room_bytes > 0, copies.room_bytes - self._headroom_bytes - copies.reserved_bytes, -1)
         self._scheduler.refresh_view()

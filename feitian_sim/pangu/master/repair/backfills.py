@@ -454,11 +454,13 @@ class BackfillScheduler(RepairScheduler, PlacementGroups):
 
     def _create_move(self, chunk: int, step: Step, now_ns: int) -> GroupMove | None:
         policy = self.chunks.stripe_policy
-        copies = self.chunks.locations.servers(chunk)
+        copies = self.chunks.locations.list_servers(chunk)
         holders = self.chunks.list_holders(chunk)
         source = self._server_of[step.old_disk]
         target = self._server_of[step.target_disk]
-        is_whole = len(holders) == (self.chunks.replicas if self._stripes is None else len(self._stripes.members(chunk)))
+        is_whole = len(holders) == (
+            self.chunks.replicas if self._stripes is None else len(self._stripes.list_members(chunk))
+        )
         # A repair goes first, unless the group has no disk for it.
         mapped = self._map.disks[self._get_group(step.row)]
         is_whole |= (mapped < 0).any() and len(holders) >= (mapped >= 0).sum()
@@ -493,14 +495,14 @@ class BackfillScheduler(RepairScheduler, PlacementGroups):
         return self._stripes.table.place_of(chunk)[0] if self.chunks.table.is_coded(chunk) else None
 
     def _get_chunk(self, row: int, piece: int) -> int:
-        return row if self._stripes is None else self._stripes.table.members(row)[piece]
+        return row if self._stripes is None else self._stripes.table.list_members(row)[piece]
 
     def _list_pieces(self, row: int) -> list[tuple[int, int]]:
         """Return the chunk and the server of each known piece of a row, in its order."""
         if self._stripes is None:
-            return [(row, server) for server in self.chunks.locations.servers(row)[: self.chunks.replicas]]
-        members = [chunk for chunk in self._stripes.table.members(row) if chunk != NONE]
-        return [(chunk, server) for chunk in members for server in self.chunks.locations.servers(chunk)[:1]]
+            return [(row, server) for server in self.chunks.locations.list_servers(row)[: self.chunks.replicas]]
+        members = [chunk for chunk in self._stripes.table.list_members(row) if chunk != NONE]
+        return [(chunk, server) for chunk in members for server in self.chunks.locations.list_servers(chunk)[:1]]
 
     def _get_group(self, row: int) -> int:
         if row < len(self._dataset_groups):
@@ -690,7 +692,7 @@ class BackfillScheduler(RepairScheduler, PlacementGroups):
         holders = self.chunks.list_holders(chunk)
         if holders.count(server) >= wanted.count(server):
             return None
-        for holder in self.chunks.locations.servers(chunk):
+        for holder in self.chunks.locations.list_servers(chunk):
             may_leave = self._stripes is not None or holder not in wanted
             if may_leave and keeps_rule(
                 self.chunks.stripe_policy, self._view, holders, (*without(holders, holder), server)

@@ -46,25 +46,27 @@ class ChunkView:
     def list_members(self, chunk: int) -> list[int]:
         """Return the pieces of the chunk's stripe, or else the chunk alone."""
         stripes = self.get_stripes(chunk)
-        return [chunk] if stripes is None else stripes.members(chunk)
+        return [chunk] if stripes is None else stripes.list_members(chunk)
 
     def list_holders(self, chunk: int) -> tuple[int, ...]:
         """Return the live servers with a replica of the chunk, or with a piece of its stripe."""
         stripes = self.get_stripes(chunk)
-        return self.locations.servers(chunk) if stripes is None else stripes.servers(chunk)
+        return self.locations.list_servers(chunk) if stripes is None else stripes.list_servers(chunk)
 
     def count_missing(self, chunk: int) -> int:
         """Return how many replicas of the chunk, or pieces of its stripe, are missing."""
         if (stripes := self.get_stripes(chunk)) is not None:
             return stripes.find_missing(stripes.table.place_of(chunk)[0]).bit_count()
-        return max(0, self.replicas - self.locations.copies(chunk))
+        return max(0, self.replicas - self.locations.count_copies(chunk))
 
     def count_losses_left(self, chunk: int) -> int:
         """Return the minimum number of further losses that would destroy the chunk, or data of its stripe."""
         stripes = self.get_stripes(chunk)
-        return self.locations.copies(chunk) if stripes is None else stripes.count_losses_left(chunk)
+        return self.locations.count_copies(chunk) if stripes is None else stripes.count_losses_left(chunk)
 
     def is_repairable(self, chunk: int) -> bool:
         """Return whether the chunk exists, misses a copy, and has enough left to restore it from."""
         wanted = self.replicas if self.get_stripes(chunk) is None else 1
-        return self.table.knows(chunk) and self.locations.copies(chunk) < wanted and self.count_losses_left(chunk) > 0
+        return (
+            self.table.knows(chunk) and self.locations.count_copies(chunk) < wanted and self.count_losses_left(chunk) > 0
+        )

@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
@@ -109,5 +109,5 @@ class RepairPlanner(Component):
 def require_among(planner: RepairPlanner, method: str, server: int, servers: list[int]) -> int:
     """Return the result of a method as an int. Raises ScenarioError, with the method's place, if it was not offered."""
     if server not in servers:
-        raise invalid_result(planner, method, server, "one of the servers that it was given")
+        raise build_result_error(planner, method, server, "one of the servers that it was given")
     return int(server)

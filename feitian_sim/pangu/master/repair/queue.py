@@ -214,7 +214,7 @@ class RepairQueue:
                 del self.waiting[chunk]
                 return False
             members = self._chunks.list_members(chunk)
-            self._started.update(member for member in members if not self._chunks.locations.copies(member))
+            self._started.update(member for member in members if not self._chunks.locations.count_copies(member))
             self._started.add(chunk)
         return True
 

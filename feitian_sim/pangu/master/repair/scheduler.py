@@ -175,7 +175,7 @@ class RepairScheduler:
 
     def _try_copy(self, chunk: int, now_ns: int) -> Clone | _Wait:
         """Start to copy a replica from one holder with a free slot, or return what the chunk waits for."""
-        holders = self.chunks.locations.servers(chunk)
+        holders = self.chunks.locations.list_servers(chunk)
         free = self._sources.list_free(holders)
         if not free:
             self._sources.wait(chunk, holders, needed=1, is_rebuild=False)
@@ -268,7 +268,7 @@ class RepairScheduler:
         absent = locations.count_absent(self.chunks.table.count)
         for member in self.chunks.list_members(chunk) if absent[chunk] else ():
             is_queued = member in self.queue.waiting and member not in self.queue.blocked.chunks
-            is_destroyed = is_queued and not absent[member] and not locations.copies(member)
+            is_destroyed = is_queued and not absent[member] and not locations.count_copies(member)
             if is_destroyed and self.groups.find_block(member) is Block.NONE:
                 return member
         return chunk

@@ -30,7 +30,7 @@ from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
 from feitian_sim.pangu.master.repair.planner import RepairPlanner, require_among
 from feitian_sim.pangu.master.repair.slots import RepairSlots
-from feitian_sim.pangu.placement.policy import Mask, PlacementImpossible, explain_full, possible_targets
+from feitian_sim.pangu.placement.policy import Mask, PlacementImpossible, explain_full, list_possible_targets
 from feitian_sim.pangu.rebalance import Move
 
 
@@ -163,7 +163,7 @@ class TargetChooser:
         """Return whether all possible targets of a chunk are full."""
         if not self._chunks.table.knows(chunk):
             return False
-        targets = possible_targets(self._chunks.get_policy(chunk), self._view, self._chunks.list_holders(chunk))
+        targets = list_possible_targets(self._chunks.get_policy(chunk), self._view, self._chunks.list_holders(chunk))
         return bool(explain_full(self._view, targets, self._chunks.get_length_bytes(chunk)))
 
     def note_servers(self) -> None:

@@ -58,8 +58,8 @@ from feitian_sim.report.figures.drawing.style import (
     PAGE_IN,
     SOLID,
     SeriesStyle,
-    image,
     paper_style,
+    render_image,
 )
 from feitian_sim.report.figures.drawing.time_plot import Span, TimeLine, TimePanel, TimePlot
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, REQUESTS_PER_S, Scale
@@ -153,13 +153,13 @@ class Drawing(Figure):
         # Saving marks the figure as changed although it is not.
         self.stale = False
 
-    def image(self, image_format: str) -> bytes:
+    def render_image(self, image_format: str) -> bytes:
         """Render the figure as svg, pdf or png. The result is cached until the figure changes."""
         if self.stale or self.host or image_format not in self._images:
-            self._images[image_format] = image(self, image_format)
+            self._images[image_format] = render_image(self, image_format)
         return self._images[image_format]
 
-    def csv(self) -> str:
+    def format_csv(self) -> str:
         """The figure's data, one row per point."""
         text = io.StringIO()
         writer = csv.writer(text, lineterminator="\n")
@@ -177,12 +177,14 @@ class Drawing(Figure):
     def save(self, folder: str | Path, formats: Sequence[str] = FORMATS) -> list[Path]:
         """Write the picture in each format, and its data as CSV, into ``folder``; returns the paths."""
         folder = make_folder(Path(folder))
-        paths = [write_file(folder, f"{self.name}.{image_format}", self.image(image_format)) for image_format in formats]
-        return [*paths, write_file(folder, f"{self.name}.csv", self.csv())]
+        paths = [
+            write_file(folder, f"{self.name}.{image_format}", self.render_image(image_format)) for image_format in formats
+        ]
+        return [*paths, write_file(folder, f"{self.name}.csv", self.format_csv())]
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
         """Return a PNG for notebooks, displayed at 1.5 times the print width."""
-        return self.image("png"), {"width": round(150 * (self.host or self).get_size_inches()[0])}
+        return self.render_image("png"), {"width": round(150 * (self.host or self).get_size_inches()[0])}
 
 
 class Panel:
@@ -204,7 +206,7 @@ class Panel:
         axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
         axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
 
-    def line(
+    def draw_line(
         self,
         label: str,
         series: Series,
@@ -261,7 +263,7 @@ class Panel:
             self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
 
-    def dots(self, name: str, label: str, series: Series, series_style: SeriesStyle) -> None:
+    def draw_dots(self, name: str, label: str, series: Series, series_style: SeriesStyle) -> None:
         """Draw a mark for each event, and record it. ``name`` is for the CSV file, and ``label`` for the legend.
 
         Call it after the y axis has its limits. On a logarithmic axis, a value of 0 is on the lower edge.
@@ -354,7 +356,7 @@ class Panel:
         )
         self.builder.note(self, label, series)
 
-    def counts_by_decade(self, largest: float) -> None:
+    def set_symlog_count_axis(self, largest: float) -> None:
         """Use a y axis that is linear up to 1 and logarithmic above, so that 1 and 100,000 chunks are both visible."""
         decades = [float(10**power) for power in range(len(str(max(1, int(largest)))))]
         kept = decades[:: -(-len(decades) // 4)]
@@ -362,7 +364,7 @@ class Panel:
         limits = self.axes.set_ylim(0, 1.6 * max(1.0, largest))
         axis = self.axes.yaxis
         axis.set_major_locator(PointLocator([0, *kept], limits, axis.get_major_locator()))
-        axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+        axis.set_major_formatter(FuncFormatter(lambda value, _: format_short_count(value)))
         axis.set_minor_locator(SymmetricalLogLocator(linthresh=1, base=10))
 
     def limit_axes(self, rows: Sequence[Row]) -> None:
@@ -402,7 +404,7 @@ class Panel:
         """Write 1.5M on the ticks of a linear y axis. Otherwise a factor would stand above it, where the legend is."""
         axis = self.axes.yaxis
         if isinstance(axis.get_major_formatter(), ScalarFormatter) and max(np.abs(axis.get_view_interval())) >= 1e6:
-            axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+            axis.set_major_formatter(FuncFormatter(lambda value, _: format_short_count(value)))
 
     def make_single_curve_solid(self) -> None:
         """Remove the dashes of the only curve and of its fault-free baseline: there is nothing to tell apart."""
@@ -415,7 +417,7 @@ class Panel:
                 for line in self.lines
             ]
 
-    def legend(self, lift_points: float) -> int:
+    def draw_legend(self, lift_points: float) -> int:
         """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
         above = self.builder.panels[self.builder.panels.index(self) - 1] if self is not self.builder.panels[0] else None
         if len(self.entries) < self.min_named or (above is not None and above.entries.keys() == self.entries.keys()):
@@ -487,7 +489,7 @@ class FigureBuilder:
         self.is_time_plot = False
         self.spans: list[Span] = []
 
-    def panel(self, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> Panel:
+    def add_panel(self, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> Panel:
         """Create the next panel, filling the grid row by row from the top."""
         self._names.append(name)
         if self._layout.has_choice and (not self._free or name not in (self._layout.panels or [name])):
@@ -541,7 +543,7 @@ class FigureBuilder:
         empty: list[float | None] = [None] * len(series.x)
         low = empty if series.low is None else series.low.tolist()
         high = empty if series.high is None else series.high.tolist()
-        x_unit, y_unit = base_unit(panel.x_scale.unit), base_unit(panel.y_scale.unit)
+        x_unit, y_unit = find_base_unit(panel.x_scale.unit), find_base_unit(panel.y_scale.unit)
         rows = zip(series.x.tolist(), series.y.tolist(), low, high, strict=True)
         self._rows += [(panel.name, label, x, x_unit, y, y_unit, bottom, top) for x, y, bottom, top in rows]
 
@@ -582,7 +584,7 @@ class FigureBuilder:
             for panel in self.panels if drawing.host else ():
                 panel.entries = (panel.entries if len(panel.entries) >= panel.min_named else {}) | self._marks
                 panel.min_named = 1
-            rows = [panel.legend(2 + self.marks_points * (panel is self.panels[0])) for panel in self.panels]
+            rows = [panel.draw_legend(2 + self.marks_points * (panel is self.panels[0])) for panel in self.panels]
             for panel in self.panels:
                 escape_formulas(panel.axes, self._callers_texts)
                 escape_names(panel.axes, self._callers_artists)
@@ -683,7 +685,7 @@ def count_legend_columns(entries: Mapping[str, Artist], width_in: float) -> int:
     return 1
 
 
-def short_count(value: float) -> str:
+def format_short_count(value: float) -> str:
     """A count for an axis: 0, 10, 1k, 100k, 10M."""
     for factor, letter in ((1e6, "M"), (1e3, "k")):
         if abs(value) >= factor:
@@ -691,7 +693,7 @@ def short_count(value: float) -> str:
     return f"{value:g}"
 
 
-def base_unit(unit: str) -> str:
+def find_base_unit(unit: str) -> str:
     """Return the base unit in which data for an axis ``unit`` is recorded: seconds, bytes, bytes/s or ratio."""
     if unit == REQUESTS_PER_S.unit:
         return "1/s"

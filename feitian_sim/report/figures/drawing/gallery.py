@@ -32,7 +32,7 @@ class Gallery:
         return [path for drawing in self.drawings for path in drawing.save(folder, formats)]
 
 
-def gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -> Gallery:
+def draw_gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -> Gallery:
     """Draw every figure that has data, in the order of :func:`list_figure_names`."""
     drawings, omitted = [], {}
     for name in list_figure_names(data.answer):

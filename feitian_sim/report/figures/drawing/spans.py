@@ -113,7 +113,7 @@ def measure_strips_in(strips: Sequence[Span]) -> float:
 
 def add_strips(builder: FigureBuilder, time_scale: Scale, strips: Sequence[Span]) -> Panel:
     """Add the panel of strips. They are drawn with the time axis."""
-    panel = builder.panel(STRIP_PANEL, time_scale, Scale(1.0, ""), "states")
+    panel = builder.add_panel(STRIP_PANEL, time_scale, Scale(1.0, ""), "states")
     if panel in builder.panels:
         builder.spans.extend(strips)
     return panel

@@ -193,16 +193,16 @@ def _set_apart(style: SeriesStyle, taken: Sequence[SeriesStyle]) -> SeriesStyle:
 @contextmanager
 def paper_style() -> Iterator[None]:
     """Style settings for drawing and saving figures inside this context."""
-    with matplotlib.rc_context(_settings()):
+    with matplotlib.rc_context(_read_settings()):
         yield
 
 
 @cache
-def _settings() -> matplotlib.RcParams:
+def _read_settings() -> matplotlib.RcParams:
     return matplotlib.rc_params_from_file(Path(__file__).with_name("paper.mplstyle"), use_default_template=False)
 
 
-def image(figure: Figure, image_format: str) -> bytes:
+def render_image(figure: Figure, image_format: str) -> bytes:
     """The figure as an image file of the given format, without dates."""
     stream = BytesIO()
     with paper_style():

@@ -33,7 +33,7 @@ class TimeSpan(Protocol):
         """The end of the warm-up."""
 
 
-def time_scale(data: TimeSpan) -> Scale:
+def choose_time_scale(data: TimeSpan) -> Scale:
     """The unit of this run's time axes."""
     return run_time(get_active_layout().end_s or data.duration_s)
 

@@ -44,30 +44,30 @@ def run_time(duration_s: float) -> Scale:
     return _RUN_TIMES[-1]
 
 
-def amount(largest_bytes: float) -> Scale:
+def choose_byte_scale(largest_bytes: float) -> Scale:
     """Unit of an axis of bytes."""
-    return _largest_below(_BYTES, largest_bytes)
+    return _choose_fitting_scale(_BYTES, largest_bytes)
 
 
-def rate(largest_bytes_per_s: float) -> Scale:
+def choose_byte_rate_scale(largest_bytes_per_s: float) -> Scale:
     """Unit of an axis of bytes per second."""
-    scale = amount(largest_bytes_per_s)
+    scale = choose_byte_scale(largest_bytes_per_s)
     return Scale(scale.factor, f"{scale.unit}/s")
 
 
-def latency(typical_s: float) -> Scale:
+def choose_latency_scale(typical_s: float) -> Scale:
     """Unit of an axis of latencies."""
-    return _largest_below(_LATENCIES, typical_s)
+    return _choose_fitting_scale(_LATENCIES, typical_s)
 
 
 def scale_of(unit: str, largest: float) -> Scale:
     """Return the axis scale for a metric that is measured in ``unit`` and has values up to ``largest``."""
     if unit == "s":
-        return latency(largest) if largest < 300 else run_time(largest)
+        return choose_latency_scale(largest) if largest < 300 else run_time(largest)
     if unit == "B":
-        return amount(largest)
+        return choose_byte_scale(largest)
     if unit == "B/s":
-        return rate(largest)
+        return choose_byte_rate_scale(largest)
     return PERCENT if unit == "ratio" else Scale(1.0, unit)
 
 
@@ -95,6 +95,6 @@ def round_window_s(duration_s: float, windows: int) -> float:
     return math.ceil(wanted_s / 86400) * 86400.0
 
 
-def _largest_below(scales: tuple[Scale, ...], value: float) -> Scale:
+def _choose_fitting_scale(scales: tuple[Scale, ...], value: float) -> Scale:
     fitting = [scale for scale in scales if scale.factor <= abs(value)]
     return fitting[-1] if fitting else scales[0]

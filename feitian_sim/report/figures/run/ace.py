@@ -8,7 +8,7 @@ from types import MappingProxyType
 
 import numpy as np
 
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, select_rows
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
@@ -26,7 +26,7 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import Scale
 
 _SAMPLED = "ace.sampled"
@@ -48,19 +48,19 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     runs = [run for run in data.runs if run.count(_SAMPLED)]
     lines = [
         (f"{application} {version}", "healthy", {"application": application, "version": version}, SeriesStyle(colour))
-        for (application, version), colour in zip(_versions(runs), cycle(_VERSIONS), strict=False)
+        for (application, version), colour in zip(_list_versions(runs), cycle(_VERSIONS), strict=False)
     ]
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
+        panel = builder.add_panel("instances", choose_time_scale(data), Scale(1.0, ""), "instances")
         largest = 1.0
         for name, state, chosen, series_style in (
             *lines,
             *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
         ):
-            series = hold_over_runs([_instances(run, chosen, state) for run in runs])
+            series = hold_over_runs([_trace_instances(run, chosen, state) for run in runs])
             if series.largest:
-                panel.line(name, series, series_style, steps=True)
+                panel.draw_line(name, series, series_style, steps=True)
                 largest = max(largest, series.largest)
         panel.axes.set_ylim(0, 1.15 * largest)
     draw_timeline(builder, data)
@@ -68,18 +68,18 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
 
 
-def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
+def _list_versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
     """The versions of all applications, in order of first appearance."""
-    found: dict[tuple[str, str], None] = {}
+    versions: dict[tuple[str, str], None] = {}
     for run in runs:
-        names = (run.column(_SAMPLED, name).tolist() for name in ("application", "version"))
-        found |= dict.fromkeys(zip(*names, strict=True))
-    return found
+        names = (run.read_column(_SAMPLED, name).tolist() for name in ("application", "version"))
+        versions |= dict.fromkeys(zip(*names, strict=True))
+    return versions
 
 
-def _instances(run: Tables, chosen: Mapping[str, str], state: str) -> tuple[Floats, Floats]:
+def _trace_instances(run: Tables, chosen: Mapping[str, str], state: str) -> tuple[Floats, Floats]:
     """Return the sample times, and the number of instances in ``state`` at each. Missing rows count as 0."""
-    found = rows(run.columns(_SAMPLED), **chosen)
-    sampled_s = np.unique(run.column(_SAMPLED, "time_s"))
-    places = np.searchsorted(sampled_s, found["time_s"])
-    return sampled_s, np.bincount(places, weights=found[state], minlength=len(sampled_s)).astype(np.float64)
+    samples = select_rows(run.columns(_SAMPLED), **chosen)
+    sampled_s = np.unique(run.read_column(_SAMPLED, "time_s"))
+    places = np.searchsorted(sampled_s, samples["time_s"])
+    return sampled_s, np.bincount(places, weights=samples[state], minlength=len(sampled_s)).astype(np.float64)

@@ -13,7 +13,7 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import BASELINE_GREY, BLUE, ORANGE, VERMILLION, paper_style
-from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_time_axis
 from feitian_sim.report.figures.drawing.units import Scale
 
 #: Height of a row, inches.
@@ -34,12 +34,12 @@ _STYLES = {
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw the alarms and faults of run 0, with a row for each rule and each kind of fault."""
     run = data.runs[0]
-    rules = run.column("shennong.watched", "rule").tolist()
+    rules = run.read_column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
-    from feitian_sim.shennong.truth import Outcome, alarms_of, faults_of, judge_by_alarms, match_alarms
+    from feitian_sim.shennong.truth import Outcome, judge_by_alarms, match_alarms, read_alarms, read_faults
 
-    alarms, faults = alarms_of(run), faults_of(run)
+    alarms, faults = read_alarms(run), read_faults(run)
     true = {position for position, _ in match_alarms(alarms, faults)}
     raised = [
         (alarm.rule, alarm.fired_s, alarm.resolved_s, "true alarm" if number in true else "false alarm")
@@ -57,23 +57,23 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     # A single panel needs room for the axis and the legend.
     builder = FigureBuilder(heights if kinds else [max(0.8, heights[0])], width_in)
     with paper_style():
-        _panel(builder, data, "alarms", rules, raised)
+        _draw_panel(builder, data, "alarms", rules, raised)
         if kinds:
-            _panel(builder, data, "faults", kinds, happened)
+            _draw_panel(builder, data, "faults", kinds, happened)
         draw_time_axis(builder, data, Timeline(), has_record=False)
     return builder.finish("alarms", "Alarms and faults", _CAPTION)
 
 
-def _panel(builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar]) -> None:
-    panel = builder.panel(name, time_scale(data), Scale(1.0, ""), name)
+def _draw_panel(builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar]) -> None:
+    panel = builder.add_panel(name, choose_time_scale(data), Scale(1.0, ""), name)
     for label, (colour, width) in _STYLES.items():
-        _bars(panel, data, rows, [bar for bar in bars if bar[3] == label], (label, colour, width))
+        _draw_bars(panel, data, rows, [bar for bar in bars if bar[3] == label], (label, colour, width))
     panel.min_named = 1
     panel.axes.set_yticks(range(len(rows)), rows)
     panel.axes.set_ylim(len(rows) - 0.4, -0.6)
 
 
-def _bars(
+def _draw_bars(
     panel: Panel, data: RunData, rows: Sequence[str], bars: Sequence[_Bar], series_style: tuple[str, str, float]
 ) -> None:
     if not bars:

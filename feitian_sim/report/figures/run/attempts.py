@@ -31,7 +31,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     every_reason = sorted({reason for by_reason in found.values() for reason in by_reason})
     builder = FigureBuilder([0.35 + 0.19 * len(kinds)], width_in)
     with paper_style():
-        panel = builder.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "kind of attack")
+        panel = builder.add_panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "kind of attack")
         left = np.zeros(len(kinds))
         places = np.arange(len(kinds), dtype=np.float64)
         for reason in every_reason:

@@ -15,11 +15,11 @@ from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw the distributions of completion time and slowdown for jobs that finished after the warm-up."""
-    jobs = [completions(run) for run in data.runs]
+    jobs = [measure_completions(run) for run in data.runs]
     times_s = np.concatenate([took for took, _ in jobs]) if jobs else np.zeros(0)
     slowdowns = np.concatenate([slow for _, slow in jobs]) if jobs else np.zeros(0)
     slowdowns = slowdowns[np.isfinite(slowdowns)]
-    lasted_s = np.concatenate([still_open(run) for run in data.runs]) if jobs else np.zeros(0)
+    lasted_s = np.concatenate([measure_unfinished_ages_s(run) for run in data.runs]) if jobs else np.zeros(0)
     if not len(times_s):
         more = f"; {len(lasted_s):,} had not ended when the run did" if len(lasted_s) else ""
         return Omitted(f"no job finished: there is no fuxi.app_ended of a job{more}")
@@ -28,22 +28,24 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     scale = run_time(float(np.percentile(times_s, 90)))
     builder = FigureBuilder([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
     with paper_style():
-        panel = builder.panel("completion", scale, PERCENT, "jobs finished")
+        panel = builder.add_panel("completion", scale, PERCENT, "jobs finished")
         some = f", {len(lasted_s):,} more had not ended" if len(lasted_s) else ""
-        _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
+        _draw_distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
         panel.axes.set_xlabel(f"job completion time ({scale.unit})")
         if len(slowdowns):
-            below = builder.panel("slowdown", Scale(1.0, ""), PERCENT, "jobs finished")
-            _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
+            below = builder.add_panel("slowdown", Scale(1.0, ""), PERCENT, "jobs finished")
+            _draw_distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
             below.axes.set_xlabel("slowdown (times the critical path)")
-    return builder.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
+    return builder.finish(
+        "completion", "Completion of jobs", _format_caption(len(times_s), len(lasted_s), len(slowdowns))
+    )
 
 
-def _distribution(
+def _draw_distribution(
     panel: Panel, label: str, values: Floats, series_style: SeriesStyle, lasted: Floats | None = None
 ) -> None:
-    x, share = shares(values, np.zeros(0) if lasted is None else lasted)
-    panel.line(label, Series(*downsample_curve(x, share)), series_style, steps=True)
+    x, share = estimate_cdf(values, np.zeros(0) if lasted is None else lasted)
+    panel.draw_line(label, Series(*downsample_curve(x, share)), series_style, steps=True)
     if x[-1] > LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
@@ -52,7 +54,7 @@ def _distribution(
     panel.axes.set_ylim(0, 100)
 
 
-def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
+def estimate_cdf(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
     """Return the CDF of durations, using the Kaplan-Meier estimate if there are censored durations.
 
     ``lasted`` holds the ages of unfinished items. The curve stays below 1 if the longest duration is censored.
@@ -67,21 +69,21 @@ def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
     return np.append(x[:1], x), np.append(0.0, share)
 
 
-def still_open(run: Tables) -> Floats:
+def measure_unfinished_ages_s(run: Tables) -> Floats:
     """For each job that had not ended at the end of the run, the time since its submission."""
     return np.array(list(measure_job_durations(run).unfinished_s.values()), dtype=np.float64)
 
 
-def completions(run: Tables) -> tuple[Floats, Floats]:
+def measure_completions(run: Tables) -> tuple[Floats, Floats]:
     """For each job that finished after the warm-up: its duration, and its slowdown, NaN where that is not known."""
     by_job = measure_job_durations(run).succeeded_s
     took_s = np.array(list(by_job.values()), dtype=np.float64)
-    ideal = ideal_s(run)
+    ideal = read_ideal_durations_s(run)
     best = np.array([ideal.get(job, np.nan) for job in by_job], dtype=np.float64)
     return took_s, np.where(best > 0, took_s / np.where(best > 0, best, 1.0), np.nan)
 
 
-def ideal_s(run: Tables) -> dict[str, float]:
+def read_ideal_durations_s(run: Tables) -> dict[str, float]:
     """Return each job's ideal duration without any waiting: the length of its critical path."""
     columns = run.columns("fuxi.job_ended")
     if not columns:
@@ -89,7 +91,7 @@ def ideal_s(run: Tables) -> dict[str, float]:
     return {str(job): float(critical_s) for job, critical_s in zip(columns["job"], columns["critical_s"], strict=True)}
 
 
-def _caption(jobs: int, still: int, slowed: int) -> str:
+def _format_caption(jobs: int, still: int, slowed: int) -> str:
     text = f"Completion times of {jobs:,} jobs."
     if still:
         text += f" {still:,} unfinished jobs count with their age (Kaplan-Meier)."

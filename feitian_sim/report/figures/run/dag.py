@@ -18,7 +18,14 @@ from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, LABEL_POINTS, VERMILLION, paper_style
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run.jobs import STARTED, ShownTask, critical_path, graph_of, most_eventful_job, tasks_of
+from feitian_sim.report.figures.run.jobs import (
+    STARTED,
+    ShownTask,
+    build_task_graph,
+    find_critical_path,
+    find_most_eventful_job,
+    read_tasks,
+)
 
 #: Up to this number of tasks all are labelled, above it only those on the critical path.
 _NAMED = 24
@@ -29,29 +36,29 @@ Places = dict[str, tuple[float, float]]
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw the task graph of run 0's job with the most tasks. Ties go to the job in the Gantt chart."""
     run = data.runs[0]
-    job = _largest_job(run)
+    job = _find_largest_job(run)
     if job is None:
         return Omitted("no job started a task: there is no fuxi.task_started")
-    tasks = tasks_of(run, job)
+    tasks = read_tasks(run, job)
     places = lay_out_tasks(tasks)
     # A task that had not ended counts with its time until the end of the run.
     took_s = {name: task.took_s if task.has_ended else run.duration_s - task.start_s for name, task in tasks.items()}
-    length_s, path = critical_path({name: task.after for name, task in tasks.items()}, took_s)
+    length_s, path = find_critical_path({name: task.after for name, task in tasks.items()}, took_s)
     widest = max(np.bincount([int(x) for x, _ in places.values()]).tolist())
     builder = FigureBuilder([min(6.0, 1.6 + 0.09 * widest)], width_in)
     with paper_style():
-        _picture(builder, tasks, places, path)
-    return builder.finish("job-dag", f"Tasks of {job}", _caption(job, tasks, path, length_s))
+        _draw_task_graph(builder, tasks, places, path)
+    return builder.finish("job-dag", f"Tasks of {job}", _format_caption(job, tasks, path, length_s))
 
 
-def _largest_job(run: Tables) -> str | None:
+def _find_largest_job(run: Tables) -> str | None:
     columns = run.columns(STARTED)
     if not columns:
         return None
     counts: dict[str, int] = {}
     for job in columns["job"].tolist():
         counts[str(job)] = counts.get(str(job), 0) + 1
-    eventful = most_eventful_job(run)
+    eventful = find_most_eventful_job(run)
     return min(counts, key=lambda job: (-counts[job], job != eventful, job))
 
 
@@ -59,7 +66,7 @@ def lay_out_tasks(tasks: Mapping[str, ShownTask]) -> Places:
     """Position of each task: x is its depth; within a layer, tasks are near the mean of their neighbours."""
     import networkx as nx
 
-    graph = graph_of(tasks)
+    graph = build_task_graph(tasks)
     layers = [sorted(layer) for layer in nx.topological_generations(graph)]
     order = {name: float(number) for layer in layers for number, name in enumerate(layer)}
     for sweep in range(_SWEEPS):
@@ -79,8 +86,8 @@ def _centre_layer(layer: list[str]) -> dict[str, float]:
     return {name: number - (len(layer) - 1) / 2 for number, name in enumerate(layer)}
 
 
-def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
-    panel = builder.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks")
+def _draw_task_graph(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
+    panel = builder.add_panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks")
     panel.min_named = 1
     axes = panel.axes
     critical = list(pairwise(path))
@@ -102,7 +109,7 @@ def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Pla
             builder.note(panel, label, Series(x, y))
     for name in path if crowded else tasks:
         text = axes.annotate(
-            _short(name),
+            _truncate_name(name),
             places[name],
             xytext=(0, 4.5),
             textcoords="offset points",
@@ -122,11 +129,11 @@ def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Pla
     axes.set_xlabel("depth in the task graph")
 
 
-def _short(name: str) -> str:
+def _truncate_name(name: str) -> str:
     return name if len(name) <= 12 else f"{name[:11]}…"
 
 
-def _caption(job: str, tasks: Mapping[str, ShownTask], path: list[str], length_s: float) -> str:
+def _format_caption(job: str, tasks: Mapping[str, ShownTask], path: list[str], length_s: float) -> str:
     return (
         f"The {len(tasks)} tasks of {job}; a larger dot has more instances. "
         f"The critical path has {len(path)} tasks and took {format_seconds(length_s)}."

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 import numpy as np
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.kernel.measures.metric import AtLeast, kind_of, without_kind
+from feitian_sim.kernel.measures.metric import AtLeast, parse_metric_kind, without_kind
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
@@ -53,7 +53,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]], width_in: float = PAGE_IN) -> Drawing | Omitted:
     """Draw a row for each kind of fault, with a marker for each variant's set of alarm rules."""
-    kinds = {kind_of(name) for found, _ in variants.values() for name in found if without_kind(name) in _METRICS}
+    kinds = {
+        parse_metric_kind(name) for found, _ in variants.values() for name in found if without_kind(name) in _METRICS
+    }
     if not kinds:
         return Omitted("nothing was watched: there is no shennong.watched")
     rows = [_ALL, *sorted(kinds - {""})]
@@ -61,11 +63,12 @@ def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]], width_in: 
     with paper_style():
         for metric, name, scale in _PANELS:
             largest = max(
-                (measured.value for found, _ in variants.values() for measured in _of(found, metric)), default=1.0
+                (measured.value for found, _ in variants.values() for measured in _select_metric(found, metric)),
+                default=1.0,
             )
-            panel = builder.panel(name, scale or scale_of("s", largest), Scale(1.0, ""), "")
-            _marks(panel, metric, rows, variants)
-            _axes(panel, name, rows)
+            panel = builder.add_panel(name, scale or scale_of("s", largest), Scale(1.0, ""), "")
+            _draw_marks(panel, metric, rows, variants)
+            _configure_axes(panel, name, rows)
     return builder.finish(
         "detection",
         "Detection of faults",
@@ -76,18 +79,18 @@ def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]], width_in: 
 _METRICS = tuple(metric for metric, _, _ in _PANELS)
 
 
-def _of(found: Found, metric: str) -> list[Measured]:
+def _select_metric(found: Found, metric: str) -> list[Measured]:
     return [measured for name, measured in found.items() if without_kind(name) == metric]
 
 
-def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tuple[Found, SeriesStyle]]) -> None:
+def _draw_marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tuple[Found, SeriesStyle]]) -> None:
     factor = panel.x_scale.factor
     for number, (label, (found, series_style)) in enumerate(variants.items()):
         shift = (number - (len(variants) - 1) / 2) * 0.6 / len(variants)
         for name, measured in found.items():
             if without_kind(name) != metric:
                 continue
-            row = rows.index(kind_of(name) or _ALL)
+            row = rows.index(parse_metric_kind(name) or _ALL)
             # How far a lower bound may still rise is not known.
             high, above = (
                 (math.nan, 0.0) if measured.is_bound else (measured.high, max(0.0, measured.high - measured.value))
@@ -112,7 +115,7 @@ def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tu
             panel.builder.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
 
 
-def _axes(panel: Panel, name: str, rows: list[str]) -> None:
+def _configure_axes(panel: Panel, name: str, rows: list[str]) -> None:
     axes = panel.axes
     is_first = panel is panel.builder.panels[0]
     axes.set_yticks(range(len(rows)), rows if is_first else [""] * len(rows))

@@ -10,7 +10,7 @@ from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, natural_order
+from feitian_sim.report.data.series import Floats, Series, compute_natural_key
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
@@ -37,15 +37,15 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     columns = data.runs[0].columns("hardware.disk_use") if data.runs else {}
     if not columns:
         return Omitted("disk use was not sampled: there is no hardware.disk_use")
-    names = sorted({str(name) for name in columns["machine"]}, key=natural_order)
+    names = sorted({str(name) for name in columns["machine"]}, key=compute_natural_key)
     times_s = np.unique(columns["time_s"])
-    shares = [_shares(columns, names, float(time_s)) for time_s in (times_s[0], times_s[-1])]
+    shares = [_measure_disk_shares(columns, names, float(time_s)) for time_s in (times_s[0], times_s[-1])]
     if not any((share > 0).any() for share in shares):
         return Omitted("no machine holds data")
-    kinds = _kinds(data, names)
+    kinds = _list_machine_kinds(data, names)
     builder = FigureBuilder([2.2], width_in)
     with paper_style():
-        _points(
+        _draw_points(
             builder,
             names,
             shares,
@@ -53,19 +53,19 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             kinds,
             has_known_racks=not data.runs[0].count("hardware.rack_unknown"),
         )
-    return builder.finish("disk-use", "Disk utilisation by machine", _caption(data))
+    return builder.finish("disk-use", "Disk utilisation by machine", _format_caption(data))
 
 
-def _kinds(data: RunData, names: list[str]) -> list[str]:
+def _list_machine_kinds(data: RunData, names: list[str]) -> list[str]:
     """Return the kind of each machine, or empty strings if the scenario defines no kinds."""
     kinds = data.runs[0].lookup("hardware.machine_installed", "machine", "machine_kind")
     return [kinds.get(name, "") for name in names]
 
 
-def _points(
+def _draw_points(
     builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str], *, has_known_racks: bool
 ) -> None:
-    panel = builder.panel("machines", Scale(1.0, "machine"), PERCENT, "disk utilisation")
+    panel = builder.add_panel("machines", Scale(1.0, "machine"), PERCENT, "disk utilisation")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
     styles = (SeriesStyle(BLUE, "none", 0, "o"), SeriesStyle(VERMILLION, "none", 0, "x"))
@@ -75,15 +75,15 @@ def _points(
                 chosen = np.array([machine_kind == kind for machine_kind in kinds])
                 colour = _OF_KINDS[number % len(_OF_KINDS)] if kind else series_style.colour
                 text = f"{label}, {kind}" if kind else label
-                panel.line(
-                    f"{text}: {_evenness(share[chosen])}",
+                panel.draw_line(
+                    f"{text}: {_format_evenness(share[chosen])}",
                     Series(x[chosen], share[chosen]),
                     replace(series_style, colour=colour),
                 )
                 panel.axes.lines[-1].set_markersize(size)
                 panel.axes.lines[-1].set_fillstyle("none")
                 panel.axes.lines[-1].set_markeredgewidth(0.6)
-    for first in _rack_starts(names)[1:] if has_known_racks else ():
+    for first in _list_rack_starts(names)[1:] if has_known_racks else ():
         panel.axes.axvline(first - 0.5, color="#CCCCCC", linewidth=0.5, linestyle=SOLID, zorder=0)
     panel.axes.grid(visible=False, axis="x")
     panel.axes.set_xlim(-0.5, len(names) - 0.5)
@@ -92,7 +92,7 @@ def _points(
     panel.axes.set_xlabel("machine (grey lines separate racks)" if has_known_racks else "machine")
 
 
-def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
+def _measure_disk_shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
     """Return each machine's disk utilisation at ``time_s``; NaN if it had no working disk in service."""
     place = {name: index for index, name in enumerate(names)}
     used, capacity = np.zeros(len(names)), np.zeros(len(names))
@@ -104,17 +104,17 @@ def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> F
     return shares
 
 
-def _evenness(share: Floats) -> str:
+def _format_evenness(share: Floats) -> str:
     share = share[np.isfinite(share)]
     mean = float(share.mean()) if len(share) else 0.0
     return f"mean {100 * mean:.3g} %, max/mean {float(share.max()) / mean:.2f}" if mean > 0 else "empty"
 
 
-def _rack_starts(names: list[str]) -> list[int]:
+def _list_rack_starts(names: list[str]) -> list[int]:
     racks = [name.rpartition("/")[0] for name in names]
     return [index for index, rack in enumerate(racks) if index == 0 or rack != racks[index - 1]]
 
 
-def _caption(data: RunData) -> str:
+def _format_caption(data: RunData) -> str:
     text = "Disk utilisation of each machine in service, before and after the run. A max/mean of 1 is even."
     return text + (" Run 0 is shown." if len(data.runs) > 1 else "")

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, downsample_curve
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.figures.drawing.units import PERCENT, Scale, amount, run_time
-from feitian_sim.report.figures.run.completion import shares
+from feitian_sim.report.figures.drawing.units import PERCENT, Scale, choose_byte_scale, run_time
+from feitian_sim.report.figures.run.completion import estimate_cdf
 
 _MIGRATED, _ROUND = "ecs.migrated", "ecs.migration_round"
 #: Migrations whose rounds are shown.
@@ -24,14 +24,14 @@ _PAUSED, _WHOLE = SeriesStyle(VERMILLION, SOLID), SeriesStyle(BLUE, DASHED)
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw the pre-copy rounds of a few migrations in run 0, and downtime and duration CDFs for all runs."""
-    moved = [rows(run.columns(_MIGRATED), error="") for run in data.runs]
+    moved = [select_rows(run.columns(_MIGRATED), error="") for run in data.runs]
     moved = [migrations for migrations in moved if len(migrations.get("time_s", ()))]
     if not moved:
         return Omitted("no instance was moved while it ran: there is no ecs.migrated without an error")
     builder = FigureBuilder([1.9, 1.7], width_in)
     with paper_style():
-        _rounds(builder, data.runs[0], moved[0])
-        _durations(
+        _draw_rounds(builder, data.runs[0], moved[0])
+        _draw_durations(
             builder,
             np.concatenate([migrations["downtime_s"] for migrations in moved]),
             np.concatenate([migrations["time_s"] - migrations["start_s"] for migrations in moved]),
@@ -39,7 +39,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("migrations", "Live migrations", _CAPTION)
 
 
-def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) -> None:
+def _draw_rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) -> None:
     """Memory left to copy at the start of each pre-copy round, by the time since the migration started."""
     took_s = moved["time_s"] - moved["start_s"]
     # From the shortest to the longest, evenly by rank.
@@ -52,9 +52,11 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) ->
         )
     curves = list(shown.values())
     scale = run_time(float(took_s.max()))
-    panel = builder.panel("left to copy", scale, amount(max(curve.largest for curve in curves)), "left to copy")
+    panel = builder.add_panel(
+        "left to copy", scale, choose_byte_scale(max(curve.largest for curve in curves)), "left to copy"
+    )
     for (label, curve), series_style in zip(shown.items(), CYCLE, strict=False):
-        panel.line(label, curve, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "."))
+        panel.draw_line(label, curve, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "."))
     for curve, series_style in zip(curves, CYCLE, strict=False):
         panel.open_mark("paused", float(curve.x[-2]), float(curve.y[-2]), series_style.colour)
     panel.min_named = 1
@@ -65,7 +67,7 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) ->
 
 def _trace_remaining_memory(run: Tables, moved: Mapping[str, Column]) -> Series:
     """Return the memory left to copy over time for one migration, including the final pause of the VM."""
-    found = rows(run.columns(_ROUND), instance=moved["instance"])
+    found = select_rows(run.columns(_ROUND), instance=moved["instance"])
     since_s = found["start_s"]
     chosen = (since_s >= moved["start_s"]) & (since_s <= moved["time_s"])
     end_s, paused_s = moved["time_s"] - moved["start_s"], moved["time_s"] - moved["start_s"] - moved["downtime_s"]
@@ -77,10 +79,10 @@ def _label(rounds: int, down_s: float) -> str:
     return f"{rounds} round{'s' if rounds > 1 else ''}, down {format_seconds(down_s)}"
 
 
-def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
-    panel = builder.panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
+def _draw_durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
+    panel = builder.add_panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
     for label, values, series_style in (("downtime", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
-        panel.line(label, Series(*downsample_curve(*shares(values, np.zeros(0)))), series_style, steps=True)
+        panel.draw_line(label, Series(*downsample_curve(*estimate_cdf(values, np.zeros(0)))), series_style, steps=True)
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(LogLocator())
     panel.axes.xaxis.set_major_formatter(PLAIN)

@@ -10,11 +10,11 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.ticker import FixedLocator, NullFormatter
 
-from feitian_sim.experiments.answer.triggers import Window, fault_windows
+from feitian_sim.experiments.answer.triggers import Window, list_fault_windows
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, natural_order
+from feitian_sim.report.data.series import Floats, Series, compute_natural_key
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel, get_active_layout
 from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
@@ -31,7 +31,7 @@ from feitian_sim.report.figures.drawing.style import (
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
 from feitian_sim.report.figures.drawing.units import Scale, run_time
-from feitian_sim.report.figures.run.jobs import all_attempts_of, most_eventful_job
+from feitian_sim.report.figures.run.jobs import find_most_eventful_job, read_all_attempts
 
 _COLOURS = (BLUE, ORANGE, GREEN, PURPLE, SKY)
 #: Up to this number of machines all are labelled.
@@ -45,49 +45,50 @@ KILLED = ("raced", "revoked", "taken back", "machine lost", "worker lost", "stop
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw a Gantt chart of the job in run 0 that has the most failed and backup attempts."""
     run = data.runs[0]
-    job = most_eventful_job(run)
+    job = find_most_eventful_job(run)
     if job is None:
         return Omitted("no instance of a job ended: there is no fuxi.instance_ended")
-    attempts, step = some_machines(all_attempts_of(run, job), _DRAWN)
+    attempts, step = downsample_by_machine(read_all_attempts(run, job), _DRAWN)
     started_s, ended_s = attempts["started_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
     machines = [str(name) for name in attempts["machine"].tolist()]
-    rows, starts = lanes(machines, started_s, ended_s)
+    rows, starts = assign_lanes(machines, started_s, ended_s)
     first_s, last_s = float(started_s.min()), float(ended_s.max())
     scale = run_time(last_s)
     rows_in = 0.07 * sum(count for _, _, count in starts)
     names_in = 0.11 * min(len(starts), _NAMED)
     builder = FigureBuilder([min(5.0, 1.0 + max(0.8, rows_in, names_in))], width_in)
     with paper_style():
-        panel = builder.panel("machines", scale, Scale(1.0, ""), "machine")
+        panel = builder.add_panel("machines", scale, Scale(1.0, ""), "machine")
         panel.min_named = 1
-        _bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
-        _marks(panel, attempts, rows)
-        _machine_names(panel, starts)
-        _shade_faults(panel, fault_windows(run, data.duration_s), starts)
+        _draw_bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
+        _draw_marks(panel, attempts, rows)
+        _label_machines(panel, starts)
+        _shade_faults(panel, list_fault_windows(run, data.duration_s), starts)
     margin_s = 0.02 * max(last_s - first_s, 1e-9)
     range_s = (max(0.0, first_s - margin_s), last_s + margin_s)
     draw_time_axis(builder, data, data.timeline, has_record=False, default_range_s=range_s)
-    return builder.finish("job-gantt", f"Instances of {job}", _caption(job, len(rows), len(starts), step))
+    return builder.finish("job-gantt", f"Instances of {job}", _format_caption(job, len(rows), len(starts), step))
 
 
-def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
+def downsample_by_machine(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
     """Downsample to about ``maximum`` task attempts by keeping every n-th machine. Return them and n."""
     step = max(1, -(-len(attempts["machine"]) // maximum))
     if step == 1:
         return attempts, 1
     machines = attempts["machine"].astype(str)
-    kept = sorted(np.unique(machines).tolist(), key=natural_order)[::step]
+    kept = sorted(np.unique(machines).tolist(), key=compute_natural_key)[::step]
     chosen = np.isin(machines, kept)
     return {name: column[chosen] for name, column in attempts.items()}, step
 
 
-def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
+def assign_lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
     """Return the chart row of each task attempt, and each machine's first row and row count.
 
     Attempts that overlap in time on a machine get different rows, using as few rows as possible.
     """
     order = sorted(
-        range(len(machines)), key=lambda index: (natural_order(machines[index]), started_s[index], ended_s[index], index)
+        range(len(machines)),
+        key=lambda index: (compute_natural_key(machines[index]), started_s[index], ended_s[index], index),
     )
     rows = np.zeros(len(machines))
     starts: list[tuple[str, int, int]] = []
@@ -107,7 +108,7 @@ def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floa
     return rows, starts
 
 
-def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
+def _draw_bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
     scale = panel.x_scale
     tasks = [str(task) for task in attempts["task"].tolist()]
     # In order of their start.
@@ -115,9 +116,9 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
     names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(started_s, kind="stable").tolist()))
     width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
-        own = number < len(_COLOURS)
-        colour = _COLOURS[number] if own else BASELINE_GREY
-        label = name if own else "other tasks"
+        has_own_colour = number < len(_COLOURS)
+        colour = _COLOURS[number] if has_own_colour else BASELINE_GREY
+        label = name if has_own_colour else "other tasks"
         chosen = [index for index, task in enumerate(tasks) if task == name]
         started, ended = attempts["started_s"][chosen], attempts["time_s"][chosen]
         lines = [
@@ -132,17 +133,17 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
     panel.axes.set_ylim(count - 0.4, -0.6)
 
 
-def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
+def _draw_marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
     good, backup = attempts["ok"].astype(bool), attempts["backup"].astype(bool)
-    still = attempts["is_open"]
+    is_open = attempts["is_open"]
     killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
-    retry = ~backup & (_tries(attempts) > 0)
+    retry = ~backup & (_count_earlier_attempts(attempts) > 0)
     marks = (
         ("retry starts", retry, "started_s", "o", "white", BLACK),
         ("backup starts", backup, "started_s", "D", "white", VERMILLION),
-        ("failed", ~good & ~killed & ~still, "time_s", "x", BLACK, BLACK),
+        ("failed", ~good & ~killed & ~is_open, "time_s", "x", BLACK, BLACK),
         ("killed", killed, "time_s", "s", VERMILLION, BLACK),
-        ("had not ended", still, "time_s", ">", "white", BLACK),
+        ("had not ended", is_open, "time_s", ">", "white", BLACK),
     )
     layout = get_active_layout()
     is_whole = layout.start_s is None and layout.end_s is None
@@ -157,7 +158,7 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
             panel.builder.note(panel, label, Series(attempts[column][chosen].astype(np.float64), rows[chosen]))
 
 
-def _tries(attempts: dict[str, Column]) -> Floats:
+def _count_earlier_attempts(attempts: dict[str, Column]) -> Floats:
     """For each attempt, count the earlier attempts of the same task instance, excluding backup attempts."""
     tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
     keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
@@ -170,7 +171,7 @@ def _tries(attempts: dict[str, Column]) -> Floats:
     return tries
 
 
-def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
+def _label_machines(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
     axes = panel.axes
     for _, first, _ in starts[1:]:
         axes.axhline(first - 0.5, color="#E4E4E4", linewidth=0.4, zorder=1)
@@ -200,8 +201,9 @@ def _shade_faults(panel: Panel, faults: Sequence[Window], starts: list[tuple[str
             panel.entries["machine under a fault"] = Patch(facecolor=FAULT_EDGE, alpha=0.25, linewidth=0)
 
 
-def _caption(job: str, attempts: int, machines: int, step: int) -> str:
-    some = "" if step == 1 else f" (one machine in {step})"
+def _format_caption(job: str, attempts: int, machines: int, step: int) -> str:
+    sampling_note = "" if step == 1 else f" (one machine in {step})"
     return (
-        f"The {attempts:,} attempts of the task instances of {job} on {pluralize(machines, 'machine')}{some}, in run 0."
+        f"The {attempts:,} attempts of the task instances of {job} on "
+        f"{pluralize(machines, 'machine')}{sampling_note}, in run 0."
     )

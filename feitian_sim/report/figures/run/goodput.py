@@ -6,12 +6,12 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import peek, row_count, select
-from feitian_sim.kernel.measures.metric import Column, Tables, rows
-from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.columns import count_rows, peek, select
+from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
+from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.report.data.curves import fit_bins
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, add_sampling_error, counts, step_series
+from feitian_sim.report.data.series import Floats, add_sampling_error, count_per_window, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -23,7 +23,7 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import REQUESTS_PER_S
 
 #: The facts that end the requests of each service, from the top layer down.
@@ -53,16 +53,16 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([2.3] if len(shown) == 1 else [1.45] * len(shown), width_in)
     with paper_style():
         for title in shown:
-            panel = builder.panel(title, time_scale(data), REQUESTS_PER_S, f"{title} requests")
+            panel = builder.add_panel(title, choose_time_scale(data), REQUESTS_PER_S, f"{title} requests")
             windows = _choose_windows(data, _REQUESTS[title])
-            rates = [_rates(run, _REQUESTS[title], windows) for run in data.runs]
+            rates = [_measure_rates(run, _REQUESTS[title], windows) for run in data.runs]
             for label, series_style in _STYLES.items():
                 series = step_series(windows, [run[label] for run in rates])
                 if len(data.runs) == 1 and label in ("goodput", "with an error") and title == "Pangu":
-                    ended = _of_loads(with_bins(data.runs[0], windows), _REQUESTS[title])
-                    series = add_sampling_error(series, rows(ended, ok=label == "goodput"), "weight")
+                    ended = _select_load_requests(with_bins(data.runs[0], windows), _REQUESTS[title])
+                    series = add_sampling_error(series, select_rows(ended, ok=label == "goodput"), "weight")
                 if series.largest or label == "goodput":
-                    panel.line(label, series, series_style, steps=True)
+                    panel.draw_line(label, series, series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Successful (goodput) and failed requests of workloads. Attempts include their retries; shed: rejected."
@@ -72,41 +72,47 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 def _choose_windows(data: RunData, kind: str) -> Floats:
     """Return the edges of the bins. Those of a single run also end at its stalls."""
     answers_s = None
-    if len(data.runs) == 1 and (ended := _of_loads(data.runs[0], kind)):
+    if len(data.runs) == 1 and (ended := _select_load_requests(data.runs[0], kind)):
         answers_s = np.sort(peek(ended, "time_s")[peek(ended, "error") == ""])
     return fit_bins(data.duration_s, _WINDOWS, data.timeline.triggers, answers_s)
 
 
-def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:
+def _select_load_requests(run: Tables, kind: str) -> Mapping[str, Column]:
     ended = run.columns(kind)
     return select(ended, peek(ended, "load") != "") if ended else {}
 
 
-def _service(kind: str) -> str:
+def _parse_service_name(kind: str) -> str:
     return kind.partition(".")[0]
 
 
 def _has_trouble(run: Tables, kind: str) -> bool:
-    ended = _of_loads(with_bins(run), kind)
-    return row_count(ended) > 0 and bool(np.any(peek(ended, "error") != "") or len(_list_retries_s(run, kind)))
+    ended = _select_load_requests(with_bins(run), kind)
+    return count_rows(ended) > 0 and bool(np.any(peek(ended, "error") != "") or len(_list_retries_s(run, kind)))
 
 
 def _list_retries_s(run: Tables, kind: str) -> Floats:
-    is_own = run.column("kuafu.workload_retry", "service") == _service(kind)
-    retries_s: Floats = run.column("kuafu.workload_retry", "time_s")[is_own]
+    is_own = run.read_column("kuafu.workload_retry", "service") == _parse_service_name(kind)
+    retries_s: Floats = run.read_column("kuafu.workload_retry", "time_s")[is_own]
     return retries_s
 
 
-def _rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:
+def _measure_rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:
     """The rate per second in each window, by the label of its curve."""
-    found = {label: np.zeros(len(windows) - 1) for label in _STYLES}
-    if ended := _of_loads(with_bins(run, windows), kind):
+    counts_by_label = {label: np.zeros(len(windows) - 1) for label in _STYLES}
+    if ended := _select_load_requests(with_bins(run, windows), kind):
         ok = peek(ended, "error") == ""
         for label, chosen in (("goodput", ok), ("with an error", ~ok)):
-            found[label] = counts(peek(ended, "time_s")[chosen], windows, weights(ended)[chosen])
+            counts_by_label[label] = count_per_window(peek(ended, "time_s")[chosen], windows, get_weights(ended)[chosen])
     # An attempt ends with a retry or with its request. The batched model has no attempts.
     if run.count(kind):
-        found["attempts"] = found["goodput"] + found["with an error"] + counts(_list_retries_s(run, kind), windows)
-    if totals := rows(run.columns("kuafu.service_totals"), service=_service(kind)):
-        found["shed"] = np.diff(np.interp(windows, np.append(0.0, totals["time_s"]), np.append(0, totals["shed"])))
-    return {label: amounts / np.diff(windows) for label, amounts in found.items()}
+        counts_by_label["attempts"] = (
+            counts_by_label["goodput"]
+            + counts_by_label["with an error"]
+            + count_per_window(_list_retries_s(run, kind), windows)
+        )
+    if totals := select_rows(run.columns("kuafu.service_totals"), service=_parse_service_name(kind)):
+        counts_by_label["shed"] = np.diff(
+            np.interp(windows, np.append(0.0, totals["time_s"]), np.append(0, totals["shed"]))
+        )
+    return {label: amounts / np.diff(windows) for label, amounts in counts_by_label.items()}

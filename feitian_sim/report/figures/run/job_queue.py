@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, short_count
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, format_short_count
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run.shared_series import read_sampled_series
 
@@ -17,16 +17,16 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw the numbers of running and waiting jobs, and below them the same for task instances."""
     if not any(run.count(_QUEUE) for run in data.runs):
         return Omitted("jobs were not counted: there is no fuxi.queue")
-    if not any(run.column(_QUEUE, f"jobs_{state}").any() for run in data.runs for state in _STYLES):
+    if not any(run.read_column(_QUEUE, f"jobs_{state}").any() for run in data.runs for state in _STYLES):
         return Omitted("no job waited or ran: fuxi.queue has none")
     builder = FigureBuilder([1.35, 1.35], width_in)
     with paper_style():
         for what, label in (("jobs", "jobs"), ("instances", "task instances")):
-            panel = builder.panel(what, time_scale(data), Scale(1.0, ""), label)
+            panel = builder.add_panel(what, choose_time_scale(data), Scale(1.0, ""), label)
             for state, series_style in _STYLES.items():
-                panel.line(state, read_sampled_series(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
+                panel.draw_line(state, read_sampled_series(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
-            panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
+            panel.axes.yaxis.set_major_formatter(lambda value, _: format_short_count(value))
     draw_timeline(builder, data)
     return builder.finish("job-queue", "Jobs and instances", _CAPTION + format_runs(data))
 

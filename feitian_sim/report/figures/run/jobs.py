@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from feitian_sim.kernel.measures.columns import among, peek
+from feitian_sim.kernel.measures.columns import is_among, peek
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column
 
@@ -49,12 +49,17 @@ class ShownTask:
         return self.end_s - self.start_s if self.has_ended else 0.0
 
 
-def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
+def read_tasks(run: Tables, job: str) -> dict[str, ShownTask]:
     """The tasks of a job that were started, by name, in the order of their start."""
-    started, ended = _of_job(run, STARTED, job), _of_job(run, ENDED, job)
-    ends = dict(zip(_texts(ended, "task"), ended["time_s"].tolist(), strict=True)) if ended else {}
+    started, ended = _select_job_rows(run, STARTED, job), _select_job_rows(run, ENDED, job)
+    ends = dict(zip(_read_texts(ended, "task"), ended["time_s"].tolist(), strict=True)) if ended else {}
     tasks: dict[str, ShownTask] = {}
-    rows = (_texts(started, "task"), started["instances"].tolist(), _texts(started, "after"), started["time_s"].tolist())
+    rows = (
+        _read_texts(started, "task"),
+        started["instances"].tolist(),
+        _read_texts(started, "after"),
+        started["time_s"].tolist(),
+    )
     for name, instances, after, time_s in zip(*rows, strict=True):
         # After a failover a task is started again: the first start counts.
         if name not in tasks:
@@ -63,48 +68,52 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
     return tasks
 
 
-def attempts_of(run: Tables, job: str) -> dict[str, Column]:
+def read_reported_attempts(run: Tables, job: str) -> dict[str, Column]:
     """Return the attempts of the job's task instances whose end a JobMaster saw, each once."""
-    ended = _of_job(run, ATTEMPTS, job)
+    ended = _select_job_rows(run, ATTEMPTS, job)
     return _expand_attempts({name: column[~ended["is_repeat"]] for name, column in ended.items()})
 
 
-def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
+def read_all_attempts(run: Tables, job: str) -> dict[str, Column]:
     """Return all task attempts of the job; ``is_open`` marks those still running when the run ended.
 
     An attempt ends when its machine or its worker dies, although its JobMaster learns of that later.
     """
-    abandoned = _expand_attempts(_of_job(run, _ABANDONED, job))
+    abandoned = _expand_attempts(_select_job_rows(run, _ABANDONED, job))
     if abandoned:
         abandoned |= {"time_s": abandoned["ended_s"], "ok": np.zeros_like(abandoned["backup"])}
-    still = _expand_attempts(_of_job(run, OPEN, job))
-    count = len(still["time_s"]) if still else 0
-    if still:
-        still = still | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
-    parts = [part for part in (attempts_of(run, job), abandoned, still) if part]
+    unfinished = _expand_attempts(_select_job_rows(run, OPEN, job))
+    count = len(unfinished["time_s"]) if unfinished else 0
+    if unfinished:
+        unfinished = unfinished | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
+    parts = [part for part in (read_reported_attempts(run, job), abandoned, unfinished) if part]
     names = ("time_s", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason")
-    both = {name: np.concatenate([part[name] for part in parts]) for name in names}
-    both["is_open"] = np.arange(len(both["time_s"])) >= len(both["time_s"]) - count
-    _end_with_machines(run, both)
-    _end_with_workers(run, job, both)
-    return both
+    attempts = {name: np.concatenate([part[name] for part in parts]) for name in names}
+    attempts["is_open"] = np.arange(len(attempts["time_s"])) >= len(attempts["time_s"]) - count
+    _end_with_machines(run, attempts)
+    _end_with_workers(run, job, attempts)
+    return attempts
 
 
 def _end_with_machines(run: Tables, attempts: dict[str, Column]) -> None:
     """End each unsuccessful attempt when its machine went down, or at its start if the machine was down by then."""
     for down_kind, up_kind in _MACHINE_OUTAGES:
-        up_s = run.column(up_kind, "time_s")
-        up_machines = run.column(up_kind, "machine")
-        for machine, down_s in zip(run.column(down_kind, "machine"), run.column(down_kind, "time_s"), strict=True):
+        up_s = run.read_column(up_kind, "time_s")
+        up_machines = run.read_column(up_kind, "machine")
+        for machine, down_s in zip(
+            run.read_column(down_kind, "machine"), run.read_column(down_kind, "time_s"), strict=True
+        ):
             back_s = up_s[(up_machines == machine) & (up_s >= down_s)].min(initial=np.inf)
             is_hit = (attempts["machine"] == machine) & (attempts["started_s"] < back_s)
             _end_attempts(attempts, is_hit, down_s, "machine lost")
 
 
 def _end_with_workers(run: Tables, job: str, attempts: dict[str, Column]) -> None:
-    is_own = run.column(_PLANNED, "app") == job
-    task_names = dict(zip(run.column(_PLANNED, "number")[is_own], run.column(_PLANNED, "task")[is_own], strict=True))
-    deaths = (run.column("fuxi.work_interrupted", name) for name in ("app", "piece", "machine", "time_s"))
+    is_own = run.read_column(_PLANNED, "app") == job
+    task_names = dict(
+        zip(run.read_column(_PLANNED, "number")[is_own], run.read_column(_PLANNED, "task")[is_own], strict=True)
+    )
+    deaths = (run.read_column("fuxi.work_interrupted", name) for name in ("app", "piece", "machine", "time_s"))
     for app, piece, machine, death_s in zip(*deaths, strict=True):
         if app == job:
             task_number, instance, attempt = map(int, piece.split("/"))
@@ -122,15 +131,15 @@ def _end_attempts(attempts: dict[str, Column], is_hit: Column, time_s: float, re
     attempts["is_open"] = attempts["is_open"] & ~is_cut
 
 
-def most_eventful_job(run: Tables) -> str | None:
+def find_most_eventful_job(run: Tables) -> str | None:
     """Return the job with the most failed and backup attempts, preferring jobs small enough to draw legibly.
 
     Ties go to the job with the most attempts.
     """
     columns = run.columns(ATTEMPTS)
     if not columns:
-        still = run.column(OPEN, "job").astype(str)
-        return str(still[0]) if len(still) else None
+        open_jobs = run.read_column(OPEN, "job").astype(str)
+        return str(open_jobs[0]) if len(open_jobs) else None
     names, where = np.unique(columns["job"].astype(str), return_inverse=True)
     counts = np.bincount(where, weights=columns.get("count"))
     eventful = np.bincount(where, weights=~columns["ok"].astype(bool) | columns["backup"].astype(bool))
@@ -139,7 +148,7 @@ def most_eventful_job(run: Tables) -> str | None:
     return str(names[order[0]])
 
 
-def graph_of(tasks: Mapping[str, ShownTask]) -> nx.DiGraph[str]:
+def build_task_graph(tasks: Mapping[str, ShownTask]) -> nx.DiGraph[str]:
     """The graph of the tasks, with edges from each task to those that depend on it."""
     import networkx as nx  # A tenth of all imports, so only where there are jobs.
 
@@ -149,7 +158,7 @@ def graph_of(tasks: Mapping[str, ShownTask]) -> nx.DiGraph[str]:
     return graph
 
 
-def critical_path(after: Mapping[str, Sequence[str]], took_s: Mapping[str, float]) -> tuple[float, list[str]]:
+def find_critical_path(after: Mapping[str, Sequence[str]], took_s: Mapping[str, float]) -> tuple[float, list[str]]:
     """The length of the critical path and its tasks, with a given duration for each task."""
     import networkx as nx
 
@@ -171,11 +180,11 @@ def critical_path(after: Mapping[str, Sequence[str]], took_s: Mapping[str, float
     return length_s, path[::-1]
 
 
-def _of_job(run: Tables, kind: str, job: str) -> dict[str, Column]:
+def _select_job_rows(run: Tables, kind: str, job: str) -> dict[str, Column]:
     columns = run.columns(kind)
     if not columns:
         return {}
-    chosen = among(peek(columns, "job"), (job,))
+    chosen = is_among(peek(columns, "job"), (job,))
     return {name: values[chosen] for name, values in columns.items()}
 
 
@@ -188,5 +197,5 @@ def _expand_attempts(attempts: dict[str, Column]) -> dict[str, Column]:
     return rows | {"instance": rows["instance"] + np.arange(counts.sum()) - np.repeat(np.cumsum(counts) - counts, counts)}
 
 
-def _texts(columns: Mapping[str, Column], name: str) -> list[str]:
+def _read_texts(columns: Mapping[str, Column], name: str) -> list[str]:
     return [str(value) for value in columns[name].tolist()] if columns else []

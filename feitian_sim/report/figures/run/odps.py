@@ -9,7 +9,7 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import Scale
 
 _PROJECTS = "odps.projects"
@@ -22,10 +22,10 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there is no ODPS: there is no odps.projects")
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
+        panel = builder.add_panel("queries", choose_time_scale(data), Scale(1.0, ""), "queries")
         for label, (column, series_style) in _LINES.items():
             series = hold_over_runs([_sum_over_projects(run, column) for run in data.runs])
-            panel.line(label, series, series_style, steps=True)
+            panel.draw_line(label, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Queries that run, and queries that wait for their project's quota."
@@ -34,5 +34,5 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def _sum_over_projects(run: Tables, column: str) -> tuple[Floats, Floats]:
     """Return the sample times, and ``column`` summed over all ODPS projects at each."""
-    times_s, places = np.unique(run.column(_PROJECTS, "time_s"), return_inverse=True)
-    return times_s, np.bincount(places, run.column(_PROJECTS, column)).astype(np.float64)
+    times_s, places = np.unique(run.read_column(_PROJECTS, "time_s"), return_inverse=True)
+    return times_s, np.bincount(places, run.read_column(_PROJECTS, column)).astype(np.float64)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Series, edges
+from feitian_sim.report.data.series import Series, compute_edges
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -16,9 +16,9 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run.traffic import choose_sample_window_s, growth
+from feitian_sim.report.figures.run.traffic import choose_sample_window_s, trace_counter_rate
 
 _ENERGY = "hardware.energy"
 _STYLES = {
@@ -32,21 +32,26 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw power over time, with one line each for machines, disks and switches."""
     if not any(run.count(_ENERGY) for run in data.runs):
         return Omitted("energy was not sampled: there is no hardware.energy")
-    windows = edges(data.duration_s, choose_sample_window_s(data, _ENERGY))
+    windows = compute_edges(data.duration_s, choose_sample_window_s(data, _ENERGY))
     builder = FigureBuilder([2.1], width_in)
     with paper_style():
-        panel = builder.panel("power", time_scale(data), Scale(1.0, "kW"), "power")
+        panel = builder.add_panel("power", choose_time_scale(data), Scale(1.0, "kW"), "power")
         for part, series_style in _STYLES.items():
-            panel.line(part, _in_kw(growth(data, windows, _ENERGY, "joules", part=part)), series_style, steps=True)
+            panel.draw_line(
+                part,
+                _convert_to_kw(trace_counter_rate(data, windows, _ENERGY, "joules", part=part)),
+                series_style,
+                steps=True,
+            )
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    return builder.finish("power", "Power", _caption(data, float(windows[1])))
+    return builder.finish("power", "Power", _format_caption(data, float(windows[1])))
 
 
-def _in_kw(watts: Series) -> Series:
+def _convert_to_kw(watts: Series) -> Series:
     low, high = (None if band is None else band / 1000 for band in (watts.low, watts.high))
     return Series(watts.x, watts.y / 1000, low, high)
 
 
-def _caption(data: RunData, window_s: float) -> str:
+def _format_caption(data: RunData, window_s: float) -> str:
     return f"Mean power in bins of {format_seconds(window_s)}, without client machines and cooling." + format_runs(data)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import numpy as np
 from matplotlib.lines import Line2D
 
-from feitian_sim.kernel.measures.metric import rows
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, MARK_GREY, SeriesStyle, paper_style
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import PERCENT
 
 _QUOTA = "fuxi.quota"
@@ -20,17 +20,17 @@ _SHOWN = 6
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw each quota group's dominant resource share, and its guaranteed share as a thin line."""
-    groups = _groups(data)
+    groups = _select_largest_groups(data)
     if len(groups) < 2:
         return Omitted("there were fewer than two quota groups: there is no fuxi.quota of a second one")
     builder = FigureBuilder([2.1], width_in)
     with paper_style():
-        panel = builder.panel("quota", time_scale(data), PERCENT, "dominant share")
+        panel = builder.add_panel("quota", choose_time_scale(data), PERCENT, "dominant share")
         panel.min_named = 1
         for group, series_style in zip(groups, CYCLE, strict=False):
-            guaranteed = _series(data, group, "guaranteed_ratio")
+            guaranteed = _trace_group(data, group, "guaranteed_ratio")
             if guaranteed.largest:
-                panel.line(
+                panel.draw_line(
                     f"{group}, guaranteed",
                     guaranteed,
                     SeriesStyle(series_style.colour, series_style.dash, 0.5),
@@ -39,13 +39,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                 )
                 del panel.entries[f"{group}, guaranteed"]
                 builder.mark("thin: guaranteed share", Line2D([], [], color=MARK_GREY, linewidth=0.5))
-            panel.line(group, _series(data, group, "share_ratio"), series_style, steps=True)
+            panel.draw_line(group, _trace_group(data, group, "share_ratio"), series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     return builder.finish("quota", "Shares of quota groups", _CAPTION + format_runs(data))
 
 
-def _groups(data: RunData) -> list[str]:
+def _select_largest_groups(data: RunData) -> list[str]:
     maximum: dict[str, float] = {}
     for run in data.runs:
         columns = run.columns(_QUOTA)
@@ -54,8 +54,8 @@ def _groups(data: RunData) -> list[str]:
     return sorted(sorted(maximum, key=lambda group: (-maximum[group], group))[:_SHOWN])
 
 
-def _series(data: RunData, group: str, column: str) -> Series:
-    samples = [rows(run.columns(_QUOTA), group=group) for run in data.runs]
+def _trace_group(data: RunData, group: str, column: str) -> Series:
+    samples = [select_rows(run.columns(_QUOTA), group=group) for run in data.runs]
     return hold_over_runs([(run.get("time_s", np.zeros(0)), run.get(column, np.zeros(0))) for run in samples])
 
 

@@ -8,10 +8,10 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.spans import add_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
-from feitian_sim.report.figures.drawing.time_axis import time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale
 from feitian_sim.report.figures.run import request_panels
 from feitian_sim.report.figures.run.loads import RunVariants
-from feitian_sim.report.figures.run.redundancy import levels, redundancy_panel
+from feitian_sim.report.figures.run.redundancy import draw_redundancy_panel, list_missing_levels
 from feitian_sim.report.figures.run.repair import is_about_pangu, repair_panel, repaired
 from feitian_sim.report.figures.study import overlays
 
@@ -36,7 +36,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     shortfalls = [shortfall for run in runs for shortfall in read_shortfalls(run)]
     shows_pangu = is_about_pangu(data) and find_shortfall(shortfalls, *REPAIR_TIMES, *COPY_TIMES) is None
     has_repair = shows_pangu and repaired(data)
-    has_levels = shows_pangu and bool(levels(data))
+    has_levels = shows_pangu and bool(list_missing_levels(data))
     throughputs = {} if find_shortfall(shortfalls, *THROUGHPUTS) else overlays.collect_throughput(variants)
     latencies = {}
     dots: request_panels.DotsByLoad = {}
@@ -54,9 +54,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder(heights_in, width_in)
     with paper_style():
         if strips:
-            add_strips(builder, time_scale(data), strips)
+            add_strips(builder, choose_time_scale(data), strips)
         if has_levels:
-            redundancy_panel(builder, data)
+            draw_redundancy_panel(builder, data)
         if has_repair:
             repair_panel(builder, data)
         overlays.draw_step_panels(builder, variants, throughputs)

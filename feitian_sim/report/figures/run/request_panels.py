@@ -45,7 +45,7 @@ def draw_dot_panels(builder: FigureBuilder, variants: Variants, dots: DotsByLoad
     for load, by_outcome in dots.items():
         latencies_s = _list_latencies_s(by_outcome)
         name = f"latency of {load}"
-        panel = builder.panel(name, overlays.scale_time(variants), overlays.scale_durations(latencies_s), name)
+        panel = builder.add_panel(name, overlays.scale_time(variants), overlays.scale_durations(latencies_s), name)
         overlays.limit_durations(panel, "y", latencies_s)
         if panel.axes.get_yscale() == "log":
             panel.axes.set_ylim(top=_HEADROOM * panel.axes.get_ylim()[1])
@@ -55,7 +55,9 @@ def draw_dot_panels(builder: FigureBuilder, variants: Variants, dots: DotsByLoad
             if outcome is RequestOutcome.OPEN and own.series.largest < lowest_s:
                 builder.note(panel, series_name, own.series)
             else:
-                panel.dots(series_name, own.format_label(_LEGEND_LABELS.get(outcome, series_name)), own.series, style)
+                panel.draw_dots(
+                    series_name, own.format_label(_LEGEND_LABELS.get(outcome, series_name)), own.series, style
+                )
 
 
 def _list_latencies_s(by_outcome: Mapping[RequestOutcome, Dots]) -> Floats:
@@ -78,5 +80,5 @@ def add_failure_rates(builder: FigureBuilder, variants: Variants) -> None:
         if panel.name in run.failure_rates and panel.y_scale.unit == REQUESTS_PER_S.unit:
             failures = run.failure_rates[panel.name]
             panel.relabel(panel.lines[0].label, "succeeded")
-            panel.line("failed", failures, SeriesStyle(VERMILLION), steps=True, front=2)
+            panel.draw_line("failed", failures, SeriesStyle(VERMILLION), steps=True, front=2)
             panel.axes.set_ylim(top=max(panel.axes.get_ylim()[1], 1.05 * failures.largest))

@@ -20,7 +20,7 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import PERCENT
 
 _USAGE = "fuxi.usage"
@@ -37,7 +37,7 @@ _MAXIMUM = 3.0
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw one panel for each Fuxi resource that the cluster has and that was requested."""
-    names = resource_names(data)
+    names = list_resource_names(data)
     if not names:
         return Omitted("resources were not sampled: there is no fuxi.usage")
     builder = FigureBuilder([1.35] * len(names), width_in)
@@ -45,27 +45,27 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         for name in names:
             resource = name.upper() if name in ("cpu", "gpu") else name
-            panel = builder.panel(name, time_scale(data), PERCENT, f"share of {resource}")
+            panel = builder.add_panel(name, choose_time_scale(data), PERCENT, f"share of {resource}")
             largest = 0.0
             for column, (label, series_style) in _LEVELS.items():
                 series = hold_over_runs([share(run, name, column) for run in data.runs])
                 largest = max(largest, series.largest)
-                panel.line(label, series, series_style)
+                panel.draw_line(label, series, series_style)
             peak = max(peak, largest)
             panel.axes.set_ylim(0, 100 * min(_MAXIMUM, max(0.05, 1.08 * largest)))
     draw_timeline(builder, data)
-    return builder.finish("resources", "Resources requested, granted and used", _caption(data, peak))
+    return builder.finish("resources", "Resources requested, granted and used", _format_caption(data, peak))
 
 
-def resource_names(data: RunData) -> tuple[str, ...]:
+def list_resource_names(data: RunData) -> tuple[str, ...]:
     """Return the names of the resources that the cluster has and that were requested, in sample order."""
-    found: dict[str, None] = {}
+    names: dict[str, None] = {}
     for run in data.runs:
         columns = run.columns(_USAGE)
         if columns:
-            there = (columns["capacity"] > 0) & (columns["wanted"] > 0)
-            found |= dict.fromkeys(columns["resource"][there].astype(str).tolist())
-    return tuple(found)
+            is_requested = (columns["capacity"] > 0) & (columns["wanted"] > 0)
+            names |= dict.fromkeys(columns["resource"][is_requested].astype(str).tolist())
+    return tuple(names)
 
 
 def share(run: Tables, resource: str, column: str) -> tuple[Floats, Floats]:
@@ -78,7 +78,7 @@ def share(run: Tables, resource: str, column: str) -> tuple[Floats, Floats]:
     return columns["time_s"][chosen].astype(np.float64), columns[column][chosen] / capacity
 
 
-def _caption(data: RunData, peak: float) -> str:
+def _format_caption(data: RunData, peak: float) -> str:
     text = "Shares of all machines' resources."
     if peak > _MAXIMUM:
         text += f" Requests reach {100 * peak:,.0f} %, beyond the axis."

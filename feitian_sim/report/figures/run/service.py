@@ -18,7 +18,7 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import Scale
 
 _MOVED = "fuxi.partition_moved"
@@ -36,29 +36,29 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("no service has partitions: there is no fuxi.partition_loaded")
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
+        panel = builder.add_panel("partitions", choose_time_scale(data), Scale(1.0, ""), "partitions")
         for name, (steps, series_style) in _PARTITIONS.items():
-            series = hold_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
+            series = hold_over_runs([_trace_running_count(run, steps) for run in data.runs], (0.0, data.duration_s))
             if series.largest:
-                panel.line(name, series, series_style, steps=True)
+                panel.draw_line(name, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Partitions that are served, and the number of splits and moves so far."
     return builder.finish("service", "Partitions of services", caption + format_runs(data))
 
 
-def _levels(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:
-    found = {kind: _when(run, kind) for kind in steps}
-    times_s = np.concatenate(list(found.values()))
-    by = np.concatenate([np.full(len(found[kind]), float(step)) for kind, step in steps.items()])
+def _trace_running_count(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:
+    times_by_kind = {kind: _read_fact_times_s(run, kind) for kind in steps}
+    times_s = np.concatenate(list(times_by_kind.values()))
+    deltas = np.concatenate([np.full(len(times_by_kind[kind]), float(step)) for kind, step in steps.items()])
     order = np.argsort(times_s, kind="stable")
-    levels: Floats = np.cumsum(by[order])
+    levels: Floats = np.cumsum(deltas[order])
     return times_s[order], levels
 
 
-def _when(run: Tables, kind: str) -> Floats:
+def _read_fact_times_s(run: Tables, kind: str) -> Floats:
     """Return the times of the facts of ``kind``. Moves exclude placing a partition that had no worker."""
-    times_s: Floats = run.column(kind, "time_s")
+    times_s: Floats = run.read_column(kind, "time_s")
     if kind == _MOVED:
-        times_s = times_s[run.column(kind, "reason").astype(str) != "placed"]
+        times_s = times_s[run.read_column(kind, "reason").astype(str) != "placed"]
     return times_s

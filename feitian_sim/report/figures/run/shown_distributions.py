@@ -78,7 +78,7 @@ def _read_samples(variants: Variants, metric: Metric) -> dict[Point, _Sample]:
                 is_drawn = is_drawn and _is_drawn_elsewhere(variants, point, number, values)
                 runs.append(_reduce(values))
         if any(len(run.values) for run in runs):
-            samples[point] = _pool(runs)
+            samples[point] = _pool_samples(runs)
     return samples if not is_drawn and any(sample.counts.sum() > 1 for sample in samples.values()) else {}
 
 
@@ -98,7 +98,7 @@ def _reduce(values: Durations) -> _Sample:
     return _sort_and_thin(values.ended, counts, len(values))
 
 
-def _pool(runs: Sequence[_Sample]) -> _Sample:
+def _pool_samples(runs: Sequence[_Sample]) -> _Sample:
     values = np.concatenate([run.values for run in runs])
     counts = np.concatenate([run.counts for run in runs])
     return _sort_and_thin(values, counts, sum(run.total_count for run in runs))
@@ -115,12 +115,12 @@ def _draw_panel(builder: FigureBuilder, variants: Variants, metric: Metric, samp
     high = max(float(sample.values[-1]) for sample in samples.values())
     is_logarithmic = low > 0 and high > LOG_RANGE * low
     scale = scale_of(metric.unit, (low * high) ** 0.5 if is_logarithmic else high)
-    panel = builder.panel(metric.id, scale, PERCENT, "cumulative share")
+    panel = builder.add_panel(metric.id, scale, PERCENT, "cumulative share")
     panel.min_named = 1 if variants.axes else 2
     for point, sample in samples.items():
         shares = np.cumsum(sample.counts) / sample.total_count
         series = Series(np.append(sample.values[0], sample.values), np.append(0.0, shares))
-        line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
+        line = panel.draw_line(variants.format_values(point), series, variants.get_style(point), steps=True)
         line.set_markevery(np.searchsorted(series.y, _MARKED_SHARES * shares[-1]).tolist())
     if is_logarithmic:
         panel.set_logarithmic("x", low / scale.factor / 1.3, high / scale.factor * 1.3)

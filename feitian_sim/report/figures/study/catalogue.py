@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.withheld import LATENCIES, REPAIR_TIMES, THROUGHPUTS
-from feitian_sim.experiments.kinds import kind_of
+from feitian_sim.experiments.kinds import read_study_kind
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
@@ -77,7 +77,7 @@ FIGURES: Mapping[str, _Figures] = {
         **OVERLAYS,
         "disk-fill": condition_figures.draw_disk_fill,
         "pareto": comparison.draw_metric_pairs,
-        "detection": comparison.detection_of_variants,
+        "detection": comparison.draw_variant_detection,
     },
 }
 
@@ -101,7 +101,7 @@ class StudyPlots(Plotter):
     """The figures of a sweep or a comparison: ``results.plot("latency-cdf", width_in=3.3)``."""
 
     def __init__(self, folder: Path) -> None:
-        super().__init__(FIGURES.get(kind_of(folder).name, {}))
+        super().__init__(FIGURES.get(read_study_kind(folder).name, {}))
         self._variants = comparison.Compared(folder)
 
     def _draw(
@@ -120,7 +120,7 @@ class StudyPlots(Plotter):
         return _name_condition(draw_named(self._figures, name, self._variants, layout), self._variants)
 
 
-def no_figure_reason(folder: Path) -> str:
+def explain_missing_figure(folder: Path) -> str:
     """Return why the folder of a sweep has no figure; empty if it has one, or is of another kind."""
     if StudyFolder(folder).manifest.get("kind") != "sweep" or any(folder.glob("figures/*")):
         return ""

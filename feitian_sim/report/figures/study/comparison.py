@@ -127,11 +127,11 @@ class Compared(Variants):
     def _points_by_label(self) -> dict[str, Point]:
         return {point.label: point for point in self.points}
 
-    def style_of(self, label: str) -> SeriesStyle:
+    def get_label_style(self, label: str) -> SeriesStyle:
         """Colour, dashes and marker of a variant, the same in every figure."""
         return self.get_style(self._points_by_label[label])
 
-    def legend_of(self, label: str) -> str:
+    def format_legend(self, label: str) -> str:
         """The text of a variant in a legend."""
         return self.format_values(self._points_by_label[label])
 
@@ -139,29 +139,29 @@ class Compared(Variants):
         """Open the facts of a point's finished runs."""
         return _Variant(self.folder, point.folder).runs
 
-    def row(self, metric: str) -> Mapping[str, Any] | None:
+    def find_row(self, metric: str) -> Mapping[str, Any] | None:
         """Return a metric's row of the comparison, or None if no run measured the metric."""
         return next((row for row in self.document["metrics"] if row["name"] == metric), None)
 
-    def values(self, metric: str) -> dict[str, tuple[float, float, float]]:
+    def read_estimates(self, metric: str) -> dict[str, tuple[float, float, float]]:
         """Return a metric's mean and interval limits by variant. A limit that is not drawn is set to the mean."""
-        row = self.row(metric)
-        found = {}
+        row = self.find_row(metric)
+        estimates = {}
         labels = self.labels if self.conditions else None
         for label, cell in (row or {"variants": {}})["variants"].items():
             if cell["value"] is not None and (labels is None or label in labels):
                 low, high = (cell["runs"] >= MIN_BAND_RUNS and cell["interval"]) or (cell["value"], cell["value"])
-                found[label] = (cell["value"], low, cell["value"] if high is None else high)
-        return found
+                estimates[label] = (cell["value"], low, cell["value"] if high is None else high)
+        return estimates
 
     def is_at_least(self, metric: str, label: str) -> bool:
         """Whether a variant's mean for ``metric`` is only a lower bound on the true value."""
-        row = self.row(metric)
+        row = self.find_row(metric)
         return bool(row and row["variants"][label]["at_least"])
 
     def is_partial(self, metric: str, label: str) -> bool:
         """Whether only some runs of a variant have a value of ``metric``."""
-        row = self.row(metric)
+        row = self.find_row(metric)
         return bool(row and row["variants"][label]["runs"] < self.document["run_counts"][label])
 
 
@@ -189,7 +189,7 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
     builder.legend_title = compared.format_keys()
     with paper_style():
         for label in compared.labels:
-            builder.mark_series(compared.legend_of(label), compared.style_of(label))
+            builder.mark_series(compared.format_legend(label), compared.get_label_style(label))
         for across, up in pairs:
             _draw_pair(builder, compared, across, up)
         while builder.has_room:
@@ -204,22 +204,22 @@ def list_metric_pairs(compared: Compared) -> list[tuple[Part, Part]]:
         row
         for name in compared.document["selected"] or compared.document["goals"]
         if name != _BURST_SIZE
-        and (row := compared.row(name))
+        and (row := compared.find_row(name))
         and name in (compared.document["selected"] or compared.document["show"])
-        and len({mean for mean, _, _ in compared.values(name).values()}) > 1
+        and len({mean for mean, _, _ in compared.read_estimates(name).values()}) > 1
     ]
     return list(zip(rows[1::2], rows[::2], strict=False))
 
 
 def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Part) -> None:
-    xs, ys = compared.values(across["name"]), compared.values(up["name"])
+    xs, ys = compared.read_estimates(across["name"]), compared.read_estimates(up["name"])
     x_scale, y_scale = _scale(compared, across["name"]), _scale(compared, up["name"])
-    panel = builder.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 20))
+    panel = builder.add_panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 20))
     both = [label for label in compared.labels if label in xs and label in ys]
     for label in both:
         x, y = np.array(xs[label]) / x_scale.factor, np.array(ys[label]) / y_scale.factor
         is_bound = any(compared.is_at_least(row["name"], label) for row in (across, up))
-        _point(panel, x, y, compared.style_of(label), is_bound)
+        _draw_point(panel, x, y, compared.get_label_style(label), is_bound)
         if any(compared.is_partial(row["name"], label) for row in (across, up)):
             panel.add_footnotes([PARTIAL_FOOTNOTE], x[0], y[0])
         builder.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
@@ -230,7 +230,7 @@ def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Par
         _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both])
 
 
-def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bound: bool) -> None:
+def _draw_point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bound: bool) -> None:
     """Draw a mean with error bars. ``x`` and ``y`` each hold mean, low and high in axis units."""
     drawn = panel.axes.errorbar(
         x[0],
@@ -266,24 +266,24 @@ def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float]) -
 
 
 def _scale(compared: Compared, metric: str) -> Scale:
-    row = compared.row(metric)
+    row = compared.find_row(metric)
     assert row is not None
-    return scale_of(row["unit"], max(abs(mean) for mean, _, _ in compared.values(metric).values()))
+    return scale_of(row["unit"], max(abs(mean) for mean, _, _ in compared.read_estimates(metric).values()))
 
 
-def detection_of_variants(compared: Compared, layout: Layout) -> Drawing | Omitted:
+def draw_variant_detection(compared: Compared, layout: Layout) -> Drawing | Omitted:
     """Draw how well the alarm rules of each variant detect each kind of fault."""
     names = [str(row["name"]) for row in compared.document["metrics"] if row["name"].startswith("shennong.")]
-    values = {name: compared.values(name) for name in names}
+    values = {name: compared.read_estimates(name) for name in names}
     return detection.draw_detection(
         {
-            compared.legend_of(label): (
+            compared.format_legend(label): (
                 {
-                    name: detection.Measured(*found[label], compared.is_at_least(name, label))
-                    for name, found in values.items()
-                    if label in found
+                    name: detection.Measured(*estimates[label], compared.is_at_least(name, label))
+                    for name, estimates in values.items()
+                    if label in estimates
                 },
-                compared.style_of(label),
+                compared.get_label_style(label),
             )
             for label in compared.labels
         },

@@ -15,7 +15,7 @@ from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
 from feitian_sim.report.data.series import Series, hold_latest
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, format_short_count
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, run_time, scale_of
 from feitian_sim.report.figures.study.comparison import Compared
@@ -88,7 +88,7 @@ def draw_disk_fill(compared: Compared, layout: Layout) -> Drawing | Omitted:
     largest = max(series.largest for name in names for series in fills[name].values())
     with paper_style():
         for name in names:
-            panel = builder.panel(name, PERCENT, PERCENT, "disk fill")
+            panel = builder.add_panel(name, PERCENT, PERCENT, "disk fill")
             _draw_lines(panel, compared, fills[name])
             panel.axes.set(xlabel="servers, from the emptiest to the fullest (%)", xlim=(0, 100), ylim=(0, 110 * largest))
     caption = "The fill of each server's working disks at the end of run 0. A level line is a balanced cluster."
@@ -114,7 +114,9 @@ def _collect_traces(
 
 
 def _find_start_s(run: Tables) -> float:
-    times_s = [time_s for kind in ("faults.started", "operations.requested") for time_s in run.column(kind, "time_s")[:1]]
+    times_s = [
+        time_s for kind in ("faults.started", "operations.requested") for time_s in run.read_column(kind, "time_s")[:1]
+    ]
     return float(min(times_s, default=0.0))
 
 
@@ -137,8 +139,8 @@ def _trace_imbalance(run: Tables) -> _Trace | None:
         return None
     start_s = _find_start_s(run)
     times_s = samples["time_s"] - start_s
-    moved_s = max(run.last(kind, "time_s") or 0.0 for kind in ("pangu.move", "pangu.move_batch")) - start_s
-    is_unfinished = any(state != "balanced" for state in run.column("pangu.balance_planned", "state")[-1:])
+    moved_s = max(run.find_last(kind, "time_s") or 0.0 for kind in ("pangu.move", "pangu.move_batch")) - start_s
+    is_unfinished = any(state != "balanced" for state in run.read_column("pangu.balance_planned", "state")[-1:])
     imbalances = samples["maximum"] - samples["minimum"]
     # Earlier samples lack the added servers, so the first later one stands for the time since the change.
     if (later := imbalances[times_s > 0]).size:
@@ -160,10 +162,10 @@ def _draw_recovery_panel(builder: FigureBuilder, compared: Compared, name: str, 
         times_s = np.linspace(0, min(end_s, *(run.known_until_s for run in runs)), _POINTS)
         curves[point] = Series(times_s, np.mean([hold_latest(run.steps.x, run.steps.y, times_s) for run in runs], axis=0))
     largest = max(series.largest for series in curves.values())
-    panel = builder.panel(name, run_time(end_s), scale_of(recovery.unit, largest), recovery.label)
+    panel = builder.add_panel(name, run_time(end_s), scale_of(recovery.unit, largest), recovery.label)
     _draw_lines(panel, compared, curves)
     if not recovery.unit:
-        panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
+        panel.axes.yaxis.set_major_formatter(lambda value, _: format_short_count(value))
     panel.axes.set(
         xlabel=f"time since the incident ({panel.x_scale.unit})",
         xlim=(0, end_s / panel.x_scale.factor),
@@ -192,7 +194,7 @@ def _draw_lines(panel: Panel, compared: Compared, curves: Mapping[Point, Series]
     panel.axes.set_title(fill(capitalize(panel.name), _TITLE_CHARACTERS), loc="left")
     for number, (point, series) in enumerate(curves.items()):
         label = compared.format_values(point)
-        line = panel.line(label, series, compared.get_style(point), steps=True)
+        line = panel.draw_line(label, series, compared.get_style(point), steps=True)
         spacing = max(1, len(series.x) // _MARKERS)
         line.set_markevery((spacing * number // len(curves), spacing))
         panel.builder.mark(label, line)

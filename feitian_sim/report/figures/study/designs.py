@@ -19,7 +19,7 @@ from feitian_sim.report.data.series import Floats, Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, draw_named
 from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.figures.drawing.style import PAGE_IN, SeriesStyle, choose_styles, paper_style
-from feitian_sim.report.figures.drawing.units import Scale, amount, run_time
+from feitian_sim.report.figures.drawing.units import Scale, choose_byte_scale, run_time
 from feitian_sim.report.plots import Plotter, as_list
 from feitian_sim.report.sections.design_rows import name_incident
 
@@ -62,7 +62,7 @@ def _list_designs(
 def _draw_lines(panel: Panel, curves: Sequence[tuple[_Design, Series]]) -> None:
     """Draw a line for each design. Their markers are staggered, so that lines that coincide stay visible."""
     for number, (design, series) in enumerate(curves):
-        line = panel.line(design.name, series, design.style)
+        line = panel.draw_line(design.name, series, design.style)
         spacing = max(1, len(series.x) // _MARKERS_PER_LINE)
         line.set_markevery((int(spacing * (number + 0.5) / len(curves)), spacing))
     panel.entries.clear()
@@ -109,8 +109,8 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
     with paper_style():
         for incident in incidents:
             time_scale = run_time(max(series.x[-1] for _, series in curves[incident]))
-            byte_scale = amount(max(series.largest for _, series in curves[incident]))
-            panel = builder.panel(incident, time_scale, byte_scale, "data to rebuild")
+            byte_scale = choose_byte_scale(max(series.largest for _, series in curves[incident]))
+            panel = builder.add_panel(incident, time_scale, byte_scale, "data to rebuild")
             _draw_lines(panel, curves[incident])
             panel.axes.set_title(f"failure of {name_incident(incident)}")
             panel.axes.set_xlabel(f"time since the failure ({time_scale.unit})")
@@ -156,7 +156,7 @@ def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout)
     drawn = [design for design, _ in known]
     with paper_style():
         _add_legend(builder, drawn)
-        panel = builder.panel(panel_name, _PLAIN, _PLAIN, "annual probability of data loss")
+        panel = builder.add_panel(panel_name, _PLAIN, _PLAIN, "annual probability of data loss")
         _draw_lines(panel, curves)
         panel.axes.set(xscale="log", xlim=(counts[0], counts[-1]))
         panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))

@@ -38,7 +38,7 @@ _TRAFFIC = "durability.repair_read_bytes"
 _PLAIN = Scale(1.0, "")
 
 
-def _point(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float64]] | None:
+def _read_estimate(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float64]] | None:
     """Return a metric's value, low and high, or None if it is not finite. Infinite limits become the value."""
     cell = figures.get(name)
     if cell is None or cell["value"] is None:
@@ -48,23 +48,23 @@ def _point(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float
     )
 
 
-def pareto(document: Part) -> Drawing | Omitted:
+def draw_pareto(document: Part) -> Drawing | Omitted:
     """Draw durability against repair traffic and any cost, with Pareto-optimal variants ringed and joined."""
     variants = document["variants"]
-    shown = [variant for variant in variants if _point(variant["figures"], _NINES) is not None]
+    shown = [variant for variant in variants if _read_estimate(variant["figures"], _NINES) is not None]
     if not shown:
         return Omitted("no variant has a finite number of nines")
     pairs = [
         pair
         for pair in ((_USD, _NINES), (_USD, _ANY), (_TRAFFIC, _NINES))
-        if any(all(_point(variant["figures"], name) is not None for name in pair) for variant in shown)
+        if any(all(_read_estimate(variant["figures"], name) is not None for name in pair) for variant in shown)
     ]
     if not pairs:
         return Omitted("no repair was simulated, and the cost is computed only for --target")
     builder = FigureBuilder([2.5], PAGE_IN, len(pairs))
     with paper_style():
         for across, up in pairs:
-            panel = _pareto_panel(builder, variants, shown, across, up)
+            panel = _draw_pareto_panel(builder, variants, shown, across, up)
             if up == _NINES and document["target"]:
                 nines = document["target"]["nines"]
                 builder.mark(
@@ -77,11 +77,16 @@ def pareto(document: Part) -> Drawing | Omitted:
     )
 
 
-def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Sequence[Part], across: str, up: str) -> Panel:
-    points = {variant["label"]: (_point(variant["figures"], across), _point(variant["figures"], up)) for variant in shown}
+def _draw_pareto_panel(
+    builder: FigureBuilder, variants: Sequence[Part], shown: Sequence[Part], across: str, up: str
+) -> Panel:
+    points = {
+        variant["label"]: (_read_estimate(variant["figures"], across), _read_estimate(variant["figures"], up))
+        for variant in shown
+    }
     known = {label: (x, y) for label, (x, y) in points.items() if x is not None and y is not None}
     x_scale = scale_of("B", max(x[0] for x, _ in known.values())) if across == _TRAFFIC else _PLAIN
-    panel = builder.panel(
+    panel = builder.add_panel(
         f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "annual probability of data loss"
     )
     # Less is better in both coordinates of a rank.
@@ -123,7 +128,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
     return panel
 
 
-def methods(document: Part) -> Drawing | Omitted:
+def draw_methods(document: Part) -> Drawing | Omitted:
     """Draw each estimation method's expected data loss, as a multiple of the study's reported estimate."""
     lost = "durability.lost_bytes"
     variants = [variant for variant in document["variants"] if (variant["figures"].get(lost) or {}).get("value")]
@@ -131,7 +136,7 @@ def methods(document: Part) -> Drawing | Omitted:
         return Omitted("no variant has the results of two methods")
     builder = FigureBuilder([0.7 + 0.3 * len(variants)], PAGE_IN)
     with paper_style():
-        panel = builder.panel("methods", _PLAIN, _PLAIN, "")
+        panel = builder.add_panel("methods", _PLAIN, _PLAIN, "")
         panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7)
         for place, method in enumerate(variants[0]["methods"]):
             name = format_method(method)
@@ -142,7 +147,7 @@ def methods(document: Part) -> Drawing | Omitted:
                 "ls": "none",
             }
             for row, variant in enumerate(variants):
-                point = _point(variant["methods"][method]["figures"], lost)
+                point = _read_estimate(variant["methods"][method]["figures"], lost)
                 if point is None or not point[0]:
                     continue
                 x, y = point / variant["figures"][lost]["value"], row + 0.22 * (place - 1)
@@ -165,7 +170,7 @@ def methods(document: Part) -> Drawing | Omitted:
     )
 
 
-FIGURES = {"pareto": pareto, "methods": methods}
+FIGURES = {"pareto": draw_pareto, "methods": draw_methods}
 
 
 def create_plotter(folder: Path) -> Plotter:

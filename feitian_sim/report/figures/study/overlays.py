@@ -20,7 +20,7 @@ from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric, is_count
 from feitian_sim.report.data.curves import PERCENTS, SHARES, Quantiles, RunCurves
 from feitian_sim.report.data.latencies import Dots
-from feitian_sim.report.data.series import Floats, Series, average_steps, mean_over_runs
+from feitian_sim.report.data.series import Floats, Series, average_steps, compute_mean_over_runs
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import (
@@ -33,13 +33,13 @@ from feitian_sim.report.figures.drawing.style import (
     choose_styles,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
+from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_time_axis
 from feitian_sim.report.figures.drawing.units import (
     LOG_RANGE,
     PERCENT,
     REQUESTS_PER_S,
     Scale,
-    latency,
+    choose_latency_scale,
     scale_of,
     share_scale,
 )
@@ -139,7 +139,7 @@ def limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) ->
 def scale_durations(values_s: Floats) -> Scale:
     """Return the unit of an axis of these durations."""
     low_s, high_s = np.min(values_s, where=values_s > 0, initial=np.max(values_s)), float(np.max(values_s))
-    return latency((low_s * high_s) ** 0.5) if high_s > LOG_RANGE * low_s else scale_of("s", high_s)
+    return choose_latency_scale((low_s * high_s) ** 0.5) if high_s > LOG_RANGE * low_s else scale_of("s", high_s)
 
 
 # Curves over time
@@ -166,11 +166,11 @@ def _find_span(variants: Variants) -> _Span:
 
 def scale_time(variants: Variants) -> Scale:
     """Return the unit of the time axis."""
-    return time_scale(_find_span(variants))
+    return choose_time_scale(_find_span(variants))
 
 
 def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale: Scale, label: str) -> Panel:
-    panel = builder.panel(name, scale_time(variants), scale, label)
+    panel = builder.add_panel(name, scale_time(variants), scale, label)
     panel.min_named = 1 if variants.axes else 2
     return panel
 
@@ -198,7 +198,7 @@ def _draw_steps(panel: Panel, variants: Variants, means: Mapping[Point, Series])
         means = {point: _limit_to_whole(series) for point, series in means.items()}
     largest = max(map(_find_peak, means.values()))
     for number, (point, series) in enumerate(means.items()):
-        line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
+        line = panel.draw_line(variants.format_values(point), series, variants.get_style(point), steps=True)
         _space_step_markers(line, series, (number + 0.5) / len(means))
     top = min(1.3 * largest, max(series.largest for series in means.values()))
     bottom = min(0.0, *(float(np.nanmin(series.y, initial=0.0)) for series in means.values()))
@@ -316,7 +316,7 @@ def _draw_percentiles(panel: Panel, variants: Variants, latencies: LatencyCurves
         if not variants.axes and style.colour == BLUE:
             style = replace(style, colour=BLUE if percent == 50 else VERMILLION, dash=SOLID)
         label = f"p{percent}, {variants.format_values(point)}" if len(variants.shown) > 1 else f"p{percent}"
-        line = panel.line(label, series, style, steps=True)
+        line = panel.draw_line(label, series, style, steps=True)
         if variants.axes:
             _space_markers(line, series.x, (number + 0.5) / len(curves))
     if latencies.open_s:
@@ -378,13 +378,13 @@ def _draw_recorded_values(builder: FigureBuilder, variants: Variants, name: str,
     lowest = min(0.0, float(dots.series.y.min()))
     highest = max(0.0, float(dots.series.y.max()))
     scale = scale_of(unit, max(highest, -lowest))
-    panel = builder.panel(name, scale_time(variants), scale, label)
+    panel = builder.add_panel(name, scale_time(variants), scale, label)
     # The margin keeps the marks of zeros clear of the time axis.
     margin = 0.05 * (highest - lowest or scale.factor)
     top = highest if highest > lowest else scale.factor
     panel.axes.set_ylim((lowest - margin) / scale.factor, (top + margin) / scale.factor)
     style = SeriesStyle(BLUE, "none", marker="x" if dots.count <= _MAX_LARGE_MARKS else ".")
-    panel.dots("value", dots.format_label("one recorded value"), dots.series, style)
+    panel.draw_dots("value", dots.format_label("one recorded value"), dots.series, style)
 
 
 # Distributions
@@ -392,7 +392,7 @@ def _draw_recorded_values(builder: FigureBuilder, variants: Variants, name: str,
 
 def average_quantiles(runs: Sequence[Quantiles]) -> tuple[Series, Column]:
     """Return the mean duration (y) at each share (x), and a mask of the lower bounds, which have no upper limit."""
-    series = mean_over_runs(SHARES, [run.values_s for run in runs])
+    series = compute_mean_over_runs(SHARES, [run.values_s for run in runs])
     is_bound = np.any([run.is_bound for run in runs], axis=0)
     return series if series.high is None else replace(series, high=np.where(is_bound, np.nan, series.high)), is_bound
 
@@ -432,10 +432,10 @@ def _draw_distributions(
     with paper_style():
         for name, curves in traced.items():
             x_label, y_label, _ = panels[name]
-            panel = builder.panel(name, scale, PERCENT, y_label)
+            panel = builder.add_panel(name, scale, PERCENT, y_label)
             panel.min_named = 1 if variants.axes else 2
             for number, (point, (series, is_bound)) in enumerate(curves.items()):
-                line = panel.line(variants.format_values(point), series, variants.get_style(point), spread="x-band")
+                line = panel.draw_line(variants.format_values(point), series, variants.get_style(point), spread="x-band")
                 is_marked = _space_markers(line, np.log(series.y) if is_tail else series.y, (number + 0.5) / len(curves))
                 is_marked[-1] = True
                 panel.mark_bounds(line, is_bound & is_marked)
@@ -534,10 +534,10 @@ def draw_latency_throughput(variants: Variants, layout: Layout) -> Drawing | Omi
                     x = np.array([achieved[load][point] for point in points])
                     curves[label] = _trace_percentile(x, [samples[load][point] for point in points], int(share))
             values_s = np.concatenate([series.y for series, _ in curves.values()])
-            panel = builder.panel(name, _PER_S, scale_durations(values_s), f"p{percent} latency")
+            panel = builder.add_panel(name, _PER_S, scale_durations(values_s), f"p{percent} latency")
             for label, (series, is_bound) in curves.items():
                 # No band: beyond saturation the throughput stays or falls, so a band would fold.
-                line = panel.line(label or name, series, styles[label], spread="whiskers")
+                line = panel.draw_line(label or name, series, styles[label], spread="whiskers")
                 panel.mark_bounds(line, is_bound)
             limit_durations(panel, "y", values_s)
             panel.axes.set(xlabel=f"throughput of {load} (req/s)", xlim=(0, 1.05 * max(achieved[load].values()) or 1))

@@ -28,7 +28,7 @@ from feitian_sim.report.figures.drawing.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.units import PERCENT, Scale, rate
+from feitian_sim.report.figures.drawing.units import PERCENT, Scale, choose_byte_rate_scale
 
 SIZE_KEYS = ("cluster.racks", "cluster.machines_per_rack")
 _RATES = {"read": "pangu.read_bytes_per_s", "write": "pangu.write_bytes_per_s"}
@@ -50,9 +50,9 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     shown = {
         operation: Series(
             servers[order],
-            _column(points, metric, "value")[order],
-            _column(points, metric, "low")[order],
-            _column(points, metric, "high")[order],
+            _read_metric_column(points, metric, "value")[order],
+            _read_metric_column(points, metric, "low")[order],
+            _read_metric_column(points, metric, "high")[order],
         )
         for operation, metric in _RATES.items()
         if any(row["name"] == metric for point in points for row in point["metrics"])
@@ -61,8 +61,8 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
         return Omitted("nothing was read or written, or there is one size only")
     builder = FigureBuilder([2.4, 1.3], width_in)
     with paper_style():
-        _throughput(builder, shown)
-        _efficiency(builder, shown)
+        _draw_throughput(builder, shown)
+        _draw_efficiency(builder, shown)
     return builder.finish(
         "scaling",
         "Throughput against the size of the cluster",
@@ -71,32 +71,32 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     )
 
 
-def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
+def _draw_throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
     largest = max(series.largest for series in shown.values())
-    panel = builder.panel("throughput", Scale(1.0, "server"), rate(largest), "all clients together")
+    panel = builder.add_panel("throughput", Scale(1.0, "server"), choose_byte_rate_scale(largest), "all clients together")
     for operation, series in shown.items():
         ideal = Series(series.x, series.y[0] * series.x / series.x[0])
-        panel.line("in proportion", ideal, SeriesStyle(BASELINE_GREY, DOTTED, 1.2), front=2)
-        panel.line(operation, series, _STYLES[operation])
+        panel.draw_line("in proportion", ideal, SeriesStyle(BASELINE_GREY, DOTTED, 1.2), front=2)
+        panel.draw_line(operation, series, _STYLES[operation])
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_yscale("log")
     panel.set_logarithmic("y", *panel.axes.get_ylim())
-    _servers_axis(panel, next(iter(shown.values())).x)
+    _configure_servers_axis(panel, next(iter(shown.values())).x)
     panel.axes.tick_params(labelbottom=False)
 
 
-def _efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
-    panel = builder.panel("efficiency", Scale(1.0, "server"), PERCENT, "per server")
+def _draw_efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
+    panel = builder.add_panel("efficiency", Scale(1.0, "server"), PERCENT, "per server")
     for operation, series in shown.items():
-        each = series.y / series.x
-        panel.line(operation, Series(series.x, each / each[0]), _STYLES[operation])
+        per_server = series.y / series.x
+        panel.draw_line(operation, Series(series.x, per_server / per_server[0]), _STYLES[operation])
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_ylim(0, 115)
-    _servers_axis(panel, next(iter(shown.values())).x)
+    _configure_servers_axis(panel, next(iter(shown.values())).x)
     panel.axes.set_xlabel("servers")
 
 
-def _servers_axis(panel: Panel, servers: Floats) -> None:
+def _configure_servers_axis(panel: Panel, servers: Floats) -> None:
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(PointLocator(servers.tolist(), panel.axes.get_xlim(), DecadeLocator()))
     panel.axes.xaxis.set_minor_locator(NullLocator())
@@ -118,15 +118,15 @@ def count_servers(cluster: Mapping[str, Any], axes: Mapping[str, str]) -> int:
     return racks * machines_per_rack
 
 
-def _column(points: Sequence[Mapping[str, Any]], metric: str, what: str) -> Floats:
+def _read_metric_column(points: Sequence[Mapping[str, Any]], metric: str, what: str) -> Floats:
     """Return a metric's value, low or high limit at each sweep point. With one run, limits equal the value."""
-    found = []
+    values = []
     for point in points:
         row = next((row for row in point["metrics"] if row["name"] == metric), None)
         if row is None:
-            found.append(np.nan)
+            values.append(np.nan)
         elif what == "value" or row["interval"] is None:
-            found.append(row["value"])
+            values.append(row["value"])
         else:
-            found.append(row["interval"][what == "high"])
-    return np.array(found, dtype=np.float64)
+            values.append(row["interval"][what == "high"])
+    return np.array(values, dtype=np.float64)

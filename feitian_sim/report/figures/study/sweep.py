@@ -24,7 +24,7 @@ from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.experiments.sweep.table_rows import name_workload_values
-from feitian_sim.kernel.measures.metric import AtLeast, kind_of, without_kind
+from feitian_sim.kernel.measures.metric import AtLeast, parse_metric_kind, without_kind
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.data.run_data import read_document
@@ -37,7 +37,7 @@ from feitian_sim.report.data.variant_table import (
     read_sweep_rows,
 )
 from feitian_sim.report.data.variants import SweepAxis
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, format_short_count
 from feitian_sim.report.figures.drawing.edits import DecadeLocator, PointLocator, TextWrapper
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
@@ -168,8 +168,8 @@ def _choose_rows(study: Compared, points: Sequence[Point], rows: Sequence[Varian
     by_name = {row.definition.name: row for row in rows if any(row.values)}
     of_workloads = []
     for name in by_name if len(points) > 1 else ():
-        own = name_workload_values(kind_of(name))
-        if kind_of(name) and name == own.requests:
+        own = name_workload_values(parse_metric_kind(name))
+        if parse_metric_kind(name) and name == own.requests:
             of_workloads += [by_name[each] for each in (own.failed, own.unanswered, own.rate, own.p99) if each in by_name]
     of_summary = [
         row
@@ -245,7 +245,7 @@ def _list_footnotes(row: VariantRow, index: int, by_name: Mapping[str, VariantRo
     """Return the footnotes of the value of one variant."""
     value = row.values[index]
     footnotes = [PARTIAL_FOOTNOTE] if value and value.coverage else []
-    workload = kind_of(row.definition.name)
+    workload = parse_metric_kind(row.definition.name)
     if value and workload and row.definition.name == name_workload_values(workload).p99:
         requests = by_name.get(name_workload_values(workload).requests)
         count = requests.values[index] if requests else None
@@ -313,7 +313,7 @@ def _wrap_title(title: str, characters: int) -> str:
 
 def _add_panel(builder: FigureBuilder, grid: _Grid, values: _Values, x_scale: Scale) -> tuple[Panel, str]:
     """Return the next panel, and the label of its axis of values."""
-    panel = builder.panel(values.name, x_scale, values.scale, "")
+    panel = builder.add_panel(values.name, x_scale, values.scale, "")
     for footnote in values.common_footnotes:
         builder.mark_footnote(footnote)
     title = grid.titles[values.name]
@@ -326,7 +326,7 @@ class _NumberFormatter(Formatter):
 
     def __call__(self, x: float, pos: int | None = None) -> str:
         assert self.axis is not None
-        return short_count(x) if np.abs(self.axis.get_view_interval()).max() >= 1e4 else f"{x:,g}"
+        return format_short_count(x) if np.abs(self.axis.get_view_interval()).max() >= 1e4 else f"{x:,g}"
 
 
 def _create_series(places: Sequence[float], values: Sequence[VariantValue]) -> Series:
@@ -373,7 +373,7 @@ def _draw_lines(
             places = sorted(by_place)
             name = other.format(line_value) if other else values.name
             series = _create_series(places, [by_place[place] for place in places])
-            line = panel.line(name, series, style, spread="whiskers")
+            line = panel.draw_line(name, series, style, spread="whiskers")
             if other:
                 builder.mark(name, line)
             panel.mark_bounds(line, np.array([isinstance(by_place[place].mean, AtLeast) for place in places]))
@@ -534,7 +534,7 @@ def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: st
         if high > low:
             panel.axes.hlines(place, low, high, color=BLACK, linewidth=0.8)
         number = float(f"{mean:.3g}") if abs(mean) < 100 else round(mean)
-        text = f"{number:,g}" if abs(number) < 1e6 else short_count(float(f"{mean:.3g}"))
+        text = f"{number:,g}" if abs(number) < 1e6 else format_short_count(float(f"{mean:.3g}"))
         text = f"> {text}" if is_bound else text
         for footnote in footnotes:
             text += footnote[0]

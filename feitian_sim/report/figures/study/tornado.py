@@ -54,7 +54,7 @@ def draw(findings: Findings, width_in: float | None = None) -> Drawing | Omitted
         for label, effects in shown.items():
             is_relative = all(change.baseline != 0 for effect in effects for change in effect.changes.values())
             scale = PERCENT if is_relative else Scale(1.0, findings.unit)
-            panel = builder.panel(label or "tornado", scale, Scale(1.0, ""), "")
+            panel = builder.add_panel(label or "tornado", scale, Scale(1.0, ""), "")
             panel.axes.set_title(label, loc="left")
             panel.axes.set_xlabel(f"Change of {findings.label}" + (f" ({scale.unit})" if scale.unit else ""))
             _draw_bars(panel, effects, findings.unit, is_relative=is_relative)

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from operator import attrgetter
 
 from feitian_sim.kernel.components import Component, require_integer
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.services.ace.config import ScaleConfig
 from feitian_sim.services.ace.messages import TargetReport
 
@@ -42,7 +42,7 @@ def sum_utilization(reports: Iterable[TargetReport]) -> float:
     The highest of the routers' values would be biased, and a router that cannot reach an instance has an old one.
     """
     in_order = sorted(reports, key=attrgetter("measured_ns"))
-    return plain_sum({report.address: report.busy_ratio for report in in_order if report.is_healthy}.values())
+    return sum_sequentially({report.address: report.busy_ratio for report in in_order if report.is_healthy}.values())
 
 
 class Autoscaler(Component):

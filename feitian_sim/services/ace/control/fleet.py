@@ -11,12 +11,12 @@ from typing import Any, Protocol
 
 from feitian_sim.kernel import SECOND, Owner, Simulation, Steps
 from feitian_sim.nuwa.client import NuwaClient
-from feitian_sim.nuwa.discovery import directory_of
+from feitian_sim.nuwa.discovery import format_service_directory
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.records import AppInstance
 from feitian_sim.services.ace.facts import InstanceGone, InstanceRejected
-from feitian_sim.services.ace.ports import PROGRAM, pool_of
+from feitian_sim.services.ace.ports import PROGRAM, format_pool_service
 from feitian_sim.services.ecs.errors import NO_INSTANCE, NO_STOCK, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
 
@@ -90,7 +90,7 @@ class Fleet:
         if self._leaving[name].triggered:
             return
         self._listed[name] = address
-        path, content = self._path(name), address.encode()
+        path, content = self._format_pool_path(name), address.encode()
 
         def on_written(answer: Answer) -> None:
             if answer.error == "exists":
@@ -108,15 +108,15 @@ class Fleet:
 
         self._nuwa.create(path, content, on_written)
 
-    def _path(self, name: str) -> str:
-        return f"{directory_of(pool_of(self._config.name))}{name}"
+    def _format_pool_path(self, name: str) -> str:
+        return f"{format_service_directory(format_pool_service(self._config.name))}{name}"
 
     def _run_instance(self, instance: AppInstance) -> Steps:
         name = instance.name
         if instance.is_made or (yield from self._request_instance(instance)):
             yield self._leaving[name]
             if self._listed.pop(name, ""):
-                yield self._nuwa.wait(self._nuwa.delete, self._path(name))
+                yield self._nuwa.wait(self._nuwa.delete, self._format_pool_path(name))
                 yield self._sim.timeout(self._config.rollout.drain)
             yield from self._delete(f"i-{name}")
         del self._leaving[name]

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from feitian_sim.kernel import Owner, Simulation, Timer
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.services.ace import messages as m
@@ -21,7 +21,7 @@ from feitian_sim.services.ace.control.autoscaler import Autoscaler, Load, sum_ut
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.records import AppInstance, Application, encode_application
 from feitian_sim.services.ace.control.rollback import Answers, decide_release
-from feitian_sim.services.ace.control.rolling import is_complete, next_step
+from feitian_sim.services.ace.control.rolling import choose_next_step, is_complete
 from feitian_sim.services.ace.facts import (
     InstanceLeaving,
     InstanceRequested,
@@ -209,8 +209,8 @@ class Reconciler:
         load = Load(
             serving=len([instance for instance in self.record.staying if instance.name in self._healthy_ns]),
             busy=sum_utilization(target for report in received.values() for target in report.targets),
-            requests_per_s=plain_sum([report.requests_per_s for report in received.values()]),
-            in_flight=plain_sum([report.in_flight for report in received.values()]),
+            requests_per_s=sum_sequentially([report.requests_per_s for report in received.values()]),
+            in_flight=sum_sequentially([report.in_flight for report in received.values()]),
         )
         record = self.record
         wanted = self._autoscaler.decide(self._sim.now, record.wanted, load)
@@ -221,7 +221,7 @@ class Reconciler:
     def _reconcile_at(self, time_ns: int) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self._owner.timer(max(0, time_ns - self._sim.now), self._reconcile)
+        self._timer = self._owner.start_timer(max(0, time_ns - self._sim.now), self._reconcile)
 
     def _reconcile(self) -> None:
         """Take the next rollout or scaling step, and set a timer for the next soak-time or health deadline."""
@@ -232,7 +232,7 @@ class Reconciler:
             available = []
         self._evaluate_release(available)
         self._replace_unhealthy()
-        while step := next_step(self.record, dict.fromkeys(available), self._count_in_flight(), rollout.surge):
+        while step := choose_next_step(self.record, dict.fromkeys(available), self._count_in_flight(), rollout.surge):
             if step.leaving:
                 self._retire_instances(step.leaving, "replaced" if self.record.released_ns else "scaled")
             if step.new_instances:

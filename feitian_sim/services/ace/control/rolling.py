@@ -23,7 +23,7 @@ class Step:
     leaving: tuple[str, ...]
 
 
-def next_step(
+def choose_next_step(
     application: Application, available: Collection[str], in_flight: Mapping[str, int], surge: int
 ) -> Step | None:
     """Return the next step of the rolling release, or None if there is nothing to do now.

@@ -70,7 +70,7 @@ class ControlServer(ElectedServer[Term]):
     def on_elected(self) -> None:
         """Start a leadership term: load the application records from Nuwa, then serve requests."""
         epoch = self.epoch
-        term = Term(epoch, self.process.owner.part(f"term {epoch}"))
+        term = Term(epoch, self.process.owner.create_part(f"term {epoch}"))
         self._elected_term = term
         self._parts.when_ready(lambda: term.owner.process(self._start(term)))
 

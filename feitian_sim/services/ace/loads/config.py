@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, written
+from feitian_sim.kernel import Duration, DurationDistribution, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.paced_config import PacedLoad
 from feitian_sim.workloads.popularity_config import Popularity
@@ -44,10 +44,10 @@ class WebLoad(PacedLoad):
         description="Items that pages are about, such as products (count); default 1000. Source: chosen.",
     )
     popularity: Popularity = Field(
-        default=written("zipf"), description="Which item: zipf (default), uniform, or {kind: zipf, exponent: 0.8}."
+        default=mark_as_text("zipf"), description="Which item: zipf (default), uniform, or {kind: zipf, exponent: 0.8}."
     )
     timeout: Duration = Field(
-        default=written("30s"),
+        default=mark_as_text("30s"),
         gt=0,
         description="Timeout of a user's page request, in time units; default 30s. Source: own assumption.",
     )

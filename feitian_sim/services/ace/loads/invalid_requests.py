@@ -16,7 +16,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.ports import CONTROL, ROUTERS
 from feitian_sim.services.ace.wiring import AceCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, build_invalid_request
 
 _CALL_NS = 2 * SECOND
 _DENIED, _NOT_FOUND = "denied", str(errors.NOT_FOUND)
@@ -38,12 +38,14 @@ class AceTenant(Tenant):
             raise ScenarioError(f"load {name}: add an application to ace that has no releases and no page that writes")
         self._application, self._page = application, next(iter(application.pages))
         resolver = context.cell(NuwaCell).agent(context.client_machine(0)).resolver
-        self._user = ServiceCaller(self.endpoint(name), resolver, context.stream(name, "user", "retry"))
-        self._operator = ServiceCaller(self.operator_endpoint(), resolver, context.stream(name, "operator", "retry"))
+        self._user = ServiceCaller(self.create_endpoint(name), resolver, context.stream(name, "user", "retry"))
+        self._operator = ServiceCaller(
+            self.create_operator_endpoint(), resolver, context.stream(name, "operator", "retry")
+        )
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
-        self._cell.when_ready(self._application.name, then)
+        self._cell.call_when_ready(self._application.name, then)
 
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
@@ -57,19 +59,25 @@ class AceTenant(Tenant):
             raise ServiceError(str(answer.status))
         return answer.version
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         name, versions, request, user = self._application.name, self._application.versions, self._request, self._user
         release = m.ReleaseVersion(name, versions[-1].version)
         yield from (
-            wrong("visit a missing application", _NOT_FOUND, request, user, self._visit("missing", self._page)),
-            wrong("release a missing application", _NOT_FOUND, request, user, replace(release, application="missing")),
-            wrong("release a missing version", _NOT_FOUND, request, user, replace(release, version="missing")),
-            wrong("release without the right", _DENIED, request, self._operator, release),
+            build_invalid_request(
+                "visit a missing application", _NOT_FOUND, request, user, self._visit("missing", self._page)
+            ),
+            build_invalid_request(
+                "release a missing application", _NOT_FOUND, request, user, replace(release, application="missing")
+            ),
+            build_invalid_request(
+                "release a missing version", _NOT_FOUND, request, user, replace(release, version="missing")
+            ),
+            build_invalid_request("release without the right", _DENIED, request, self._operator, release),
         )
         for application in self._cell.config.applications:
             if not any(version.errors for version in application.versions):
-                yield wrong(
+                yield build_invalid_request(
                     f"visit a missing page of {application.name}",
                     _NOT_FOUND,
                     request,
@@ -77,13 +85,15 @@ class AceTenant(Tenant):
                     self._visit(application.name, "missing"),
                 )
         if versions[0].errors == 1:
-            yield wrong("visit a page that fails", str(errors.PAGE_FAILED), request, user, self._visit(name, self._page))
+            yield build_invalid_request(
+                "visit a page that fails", str(errors.PAGE_FAILED), request, user, self._visit(name, self._page)
+            )
 
     def _visit(self, application: str, page: str) -> m.Visit:
-        return m.Visit(application, page, self.new_name())
+        return m.Visit(application, page, self.allocate_name())
 
     def _request(self, caller: ServiceCaller, message: object) -> Steps:
-        for code in m.error_codes_in((yield from self._answer(caller, message))):
+        for code in m.list_error_codes((yield from self._answer(caller, message))):
             raise ServiceError(code)
 
     def _answer(self, caller: ServiceCaller, message: object) -> Steps:

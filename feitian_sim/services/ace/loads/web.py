@@ -50,8 +50,8 @@ class WebVisitors:
         config = self.config
         self._sim: Simulation = context.sim
         self._cell = cell = context.cell(AceCell)
-        application = cell.application(config.application)
-        there = {name for version in application.versions for name in application.pages_of(version.version)}
+        application = cell.get_application(config.application)
+        there = {name for version in application.versions for name in application.merge_pages(version.version)}
         wrong = next((page for page in config.pages if page not in there), None)
         if wrong is not None:
             raise ScenarioError(f"load {self.name}: {config.application} has no page {wrong}")
@@ -60,7 +60,9 @@ class WebVisitors:
         self._chooser = Chooser(config.popularity)
         self._context = context
         self._browsers = [
-            cell.browser(endpoint, config.application, config.timeout, name=f"{self.name}-{number}", load=self.name)
+            cell.create_browser(
+                endpoint, config.application, config.timeout, name=f"{self.name}-{number}", load=self.name
+            )
             for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
         ]
         self._driver = LoadDriver.of(context, self.name, self._request_page, config)
@@ -70,7 +72,7 @@ class WebVisitors:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         start = watch_start(self._sim, self.name, f"application {self.config.application}", self._driver.start)
-        self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, start)
+        self._sim.call_at(self.config.start, self._cell.call_when_ready, self.config.application, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

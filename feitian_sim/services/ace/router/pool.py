@@ -17,7 +17,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, Owner
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.plugin_errors import invalid_result
+from feitian_sim.kernel.plugin_errors import build_result_error
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.runtime.admission import queue_for
 from feitian_sim.services.ace import messages as m
@@ -147,7 +147,7 @@ class Pool:
         self._addresses: tuple[str, ...] = ()
         self._balancer = LoadBalancer.create(config, cores)
         self._policy = config.routing.build(self._sim.stream("ace.router", f"{endpoint.identity}.{config.name}", "retry"))
-        self._counters = endpoint.counters("ace")
+        self._counters = endpoint.get_counters("ace")
         self._queue = queue_for(self._sim, config.routing.admission, self._shed)
         self._updates: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
@@ -179,7 +179,7 @@ class Pool:
             self._targets.pop(address).is_known = False
         for address in addresses:
             if address not in self._targets:
-                is_remote = self._endpoint.machine_at(address).zone != self._endpoint.machine.zone
+                is_remote = self._endpoint.get_machine(address).zone != self._endpoint.machine.zone
                 target = Target(address, Health(self._routing.health), self._window_ns, is_remote=is_remote)
                 self._targets[address] = target
                 self._check(target)
@@ -194,7 +194,7 @@ class Pool:
             self._endpoint.call(target.address, message, health.timeout, checked, lambda _: checked(None))
             self._owner.call_later(health.every, self._check, target)
 
-    def _busy_ratio(self, target: Target) -> float:
+    def _compute_busy_ratio(self, target: Target) -> float:
         return target.busy_ns.per_s / (SECOND * self._cores)
 
     def _on_health_checked(self, target: Target, reply: m.Checked | None) -> None:
@@ -205,7 +205,7 @@ class Pool:
         has_changed = target.health.record_check(ok)
         if self._sim.facts.wants(HealthChecked):
             health = self._routing.health
-            router, state = self._endpoint.address, (target.health.is_healthy, self._busy_ratio(target))
+            router, state = self._endpoint.address, (target.health.is_healthy, self._compute_busy_ratio(target))
             self._sim.emit(HealthChecked(router, target.address, ok, health.rise, health.fall, *state))
         if has_changed:
             self._changed()
@@ -254,7 +254,7 @@ class Pool:
     def _choose_target(self, free: list[Target]) -> Target:
         target = self._balancer.choose(free)
         if target not in free:
-            raise invalid_result(self._balancer, "choose", target, "one of the targets that it was given")
+            raise build_result_error(self._balancer, "choose", target, "one of the targets that it was given")
         return target
 
     def _send(self, request: Request, free: list[Target]) -> None:
@@ -396,7 +396,7 @@ class Pool:
         found = []
         for target in self._targets.values():
             counts = target.in_flight, target.requests, target.errors
-            cpu = self._busy_ratio(target), target.busy_ns.measured_ns
+            cpu = self._compute_busy_ratio(target), target.busy_ns.measured_ns
             found.append(m.TargetReport(target.address, target.health.is_healthy, *counts, *cpu))
             target.requests = target.errors = 0
         # Counts that routers took at different instants do not add up to a count that ever was.

@@ -24,7 +24,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.errors import NOT_FOUND
 from feitian_sim.services.ace.permissions import OPERATE, VISIT
-from feitian_sim.services.ace.ports import ROUTER_PORT, ROUTER_ROLE, pool_of
+from feitian_sim.services.ace.ports import ROUTER_PORT, ROUTER_ROLE, format_pool_service
 from feitian_sim.services.ace.router.pool import Pool
 
 _CALL_NS = 2 * SECOND
@@ -67,7 +67,7 @@ class Router:
         process.serve(m.DrainRouter, self._drain, OPERATE)
         process.on_start.append(self._start)
         self.daemon.export("ace.waiting_count", lambda: sum([pool.in_flight for pool in self.pools.values()]))
-        self.daemon.export("ace.errors_ratio", self._errors_ratio)
+        self.daemon.export("ace.errors_ratio", self._sample_errors_ratio)
         self.daemon.export("ace.answers_count", partial(self._read_increase, "count", "answered"))
         self.daemon.export("ace.server_errors_count", partial(self._read_increase, "count", "failed"))
 
@@ -89,8 +89,8 @@ class Router:
         }
         for name, pool in self.pools.items():
             pool.emit_listed(self._report_ns)
-            self._resolver.follow(pool_of(name), pool.on_instances_listed, process.owner)
-        process.later(self._report_ns, self._measure)
+            self._resolver.follow(format_pool_service(name), pool.on_instances_listed, process.owner)
+        process.call_later(self._report_ns, self._measure)
         self._report()
 
     def _serve(self, call: IncomingCall) -> None:
@@ -100,7 +100,7 @@ class Router:
         else:
             pool.serve(call)
 
-    def _errors_ratio(self) -> float:
+    def _sample_errors_ratio(self) -> float:
         """Return the share of server errors in the answers since the previous call; NaN without an answer."""
         answers = self._read_increase("ratio", "answered")
         errors = self._read_increase("ratio", "failed")
@@ -120,7 +120,7 @@ class Router:
         for pool in self.pools.values():
             pool.measure()
             pool.emit_listed(self._report_ns)
-        self.process.later(self._report_ns, self._measure)
+        self.process.call_later(self._report_ns, self._measure)
         self._report()
 
     def _report(self) -> None:
@@ -147,10 +147,10 @@ class Router:
             call.reply(m.Done())
             return
         self._names.withdraw(self.process)
-        self.process.later(SECOND, self._check_if_idle, partial(call.reply, m.Done()))
+        self.process.call_later(SECOND, self._check_if_idle, partial(call.reply, m.Done()))
 
     def _check_if_idle(self, done: Callable[[], object]) -> None:
         if any(pool.in_flight for pool in self.pools.values()):
-            self.process.later(_CHECK_NS, self._check_if_idle, done)
+            self.process.call_later(_CHECK_NS, self._check_if_idle, done)
         else:
             done()

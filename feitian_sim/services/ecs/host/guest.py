@@ -21,7 +21,7 @@ from feitian_sim.services.ecs.host.disk_stalls import DiskStalls
 from feitian_sim.services.ecs.host.guest_memory import GuestMemory
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.host.shared_cores import VirtualCores
-from feitian_sim.services.ecs.permissions import port_in
+from feitian_sim.services.ecs.permissions import build_port_permission
 from feitian_sim.services.ecs.ports import FIRST_GUEST_PORT
 from feitian_sim.services.ecs.program import InstanceProgram
 from feitian_sim.services.ecs.records import Instance
@@ -111,7 +111,7 @@ class Guest:
         """Set a steady background load on its vCPUs."""
         self.cores.keep_busy(millicores)
 
-    def disk(self, device: str) -> LayeredDisk:
+    def get_disk(self, device: str) -> LayeredDisk:
         """An attached disk by its device name. Raises KeyError if there is none."""
         return self.disks[device]
 
@@ -127,13 +127,13 @@ class Guest:
         """Mark ``size_bytes`` of its memory as dirty."""
         self.memory.write(size_bytes)
 
-    def endpoint(self, port: int, owner: Owner | None = None) -> Endpoint:
+    def open_endpoint(self, port: int, owner: Owner | None = None) -> Endpoint:
         """Open a port of the host's machine for the instance."""
-        return self._network.endpoint(self, port, owner or self.owner)
+        return self._network.open_endpoint(self, port, owner or self.owner)
 
-    def nuwa(self, name: str, timeout_ns: int, owner: Owner | None = None) -> NuwaClient:
+    def create_nuwa_client(self, name: str, timeout_ns: int, owner: Owner | None = None) -> NuwaClient:
         """A client of Nuwa, whose session is not open yet."""
-        return self._network.nuwa(self, name, timeout_ns, owner or self.owner)
+        return self._network.create_nuwa_client(self, name, timeout_ns, owner or self.owner)
 
 
 class GuestNetwork:
@@ -145,17 +145,17 @@ class GuestNetwork:
         self._nuwa = nuwa
         self._ports = count(FIRST_GUEST_PORT)
 
-    def endpoint(self, guest: Guest, port: int, owner: Owner) -> Endpoint:
-        """Open a port for an instance; see :meth:`Guest.endpoint`.
+    def open_endpoint(self, guest: Guest, port: int, owner: Owner) -> Endpoint:
+        """Open a port for an instance; see :meth:`Guest.open_endpoint`.
 
         Instances on one host can use the same port number: each is mapped to a different host port, which callers learn
         from the endpoint's address. Callers need a permission of the instance's security group.
         """
-        credential = self._identities.user(guest.record.user)
-        endpoint = self._kuafu.endpoint(owner, guest.machine, next(self._ports), credential)
-        endpoint.admit_only(port_in(guest.record.security_group, port))
+        credential = self._identities.issue_for_user(guest.record.user)
+        endpoint = self._kuafu.open_endpoint(owner, guest.machine, next(self._ports), credential)
+        endpoint.admit_only(build_port_permission(guest.record.security_group, port))
         return endpoint
 
-    def nuwa(self, guest: Guest, name: str, timeout_ns: int, owner: Owner) -> NuwaClient:
-        """See :meth:`Guest.nuwa`."""
+    def create_nuwa_client(self, guest: Guest, name: str, timeout_ns: int, owner: Owner) -> NuwaClient:
+        """See :meth:`Guest.create_nuwa_client`."""
         return self._nuwa.client(owner, guest.machine, name, timeout_ns=timeout_ns)

@@ -30,7 +30,7 @@ class GuestMemory:
 
     def write_steadily(self, bytes_per_s: int, working_set_bytes: int) -> None:
         """Set the steady rate at which the pages of the working set are dirtied, in sequence, from now on."""
-        self._dirty_bytes += self._steady_bytes()
+        self._dirty_bytes += self._compute_steady_dirty_bytes()
         self._rate, self._working_set, self._since_ns = bytes_per_s, working_set_bytes, self._sim.now
 
     def throttle(self, running: float) -> None:
@@ -38,13 +38,13 @@ class GuestMemory:
         self.write_steadily(self._rate, self._working_set)
         self._running = running
 
-    def _steady_bytes(self) -> int:
+    def _compute_steady_dirty_bytes(self) -> int:
         return min(self._working_set, round(self._rate * self._running) * (self._sim.now - self._since_ns) // SECOND)
 
     @property
     def dirty_bytes(self) -> int:
         """Bytes of the pages that were written since they were last copied."""
-        return min(self.size_bytes, self._dirty_bytes + self._steady_bytes())
+        return min(self.size_bytes, self._dirty_bytes + self._compute_steady_dirty_bytes())
 
     def take_dirty_bytes(self) -> int:
         """Mark all dirty pages as clean at the start of a copy, and return their size in bytes."""

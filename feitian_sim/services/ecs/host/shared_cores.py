@@ -67,7 +67,7 @@ class VirtualCores:
         before, self.running = self.wanted, running
         self._on_demand_changed(before)
         if self.cores is not None:
-            self.pace_changed()
+            self.on_pace_changed()
 
     def keep_busy(self, millicores: int) -> None:
         """Set the steady background load, in millicores."""
@@ -77,7 +77,7 @@ class VirtualCores:
     def _on_demand_changed(self, before: int) -> None:
         if self.cores is not None and self.wanted != before:
             self.busy.set(self.wanted)
-            self.cores.wants(self.wanted - before)
+            self.cores.adjust_demand(self.wanted - before)
 
     def compute(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
         """Run a computation of ``duration_ns`` as soon as a vCPU is free, then call ``then``."""
@@ -125,7 +125,7 @@ class VirtualCores:
         self._on_demand_changed(before)
         self.owner.run(computation.then, *computation.args)
 
-    def pace_changed(self) -> None:
+    def on_pace_changed(self) -> None:
         """Reschedule the running computations after the VM's effective CPU speed has changed."""
         for computation in self._in_flight:
             self._settle(computation)
@@ -169,18 +169,18 @@ class SharedCores:
         self._wanted = 0
         self._busy = 0
         #: Speed of a core: below 1 on a slow machine.
-        self.speed = 1.0 / machine.cpu.pace_of(None)
+        self.speed = 1.0 / machine.cpu.compute_slowdown(None)
         #: CPU demand of the instances in millicores, over time.
         self.wanted = TimeIntegral(machine.sim)
         #: Unmet demand (steal time) in millicores, over time.
         self.stolen = TimeIntegral(machine.sim)
         self._stolen_now = 0
-        machine.cpu.on_pace(self._pace_changed)
+        machine.cpu.on_pace(self._on_pace_changed)
 
     def set_host(self, host: Owner) -> None:
         """Set the host's process, whose slowdown applies to its instances."""
         self._host = host
-        self._pace_changed()
+        self._on_pace_changed()
 
     def open(self, millicores: int) -> None:
         """Set the host's CPU capacity, in millicores."""
@@ -193,12 +193,12 @@ class SharedCores:
         """The current CPU demand of the instances and its unmet part, in millicores."""
         return self._wanted, self._stolen_now
 
-    def _pace_changed(self) -> None:
-        speed = 1.0 / self._machine.cpu.pace_of(self._host)
+    def _on_pace_changed(self) -> None:
+        speed = 1.0 / self._machine.cpu.compute_slowdown(self._host)
         if speed != self.speed:
             self.speed = speed
             for member in self._members:
-                member.pace_changed()
+                member.on_pace_changed()
 
     def join(self, member: VirtualCores) -> None:
         """Add an instance's vCPUs to this host."""
@@ -206,7 +206,7 @@ class SharedCores:
         member.cores, member.share = self, 1.0
         member.busy.set(member.wanted)
         member.advance()
-        self.wants(member.wanted)
+        self.adjust_demand(member.wanted)
 
     def leave(self, member: VirtualCores) -> None:
         """Remove an instance's vCPUs from this host."""
@@ -214,9 +214,9 @@ class SharedCores:
             del self._members[member]
             member.cores = None
             member.busy.set(0)
-            self.wants(-member.wanted)
+            self.adjust_demand(-member.wanted)
 
-    def wants(self, more: int) -> None:
+    def adjust_demand(self, more: int) -> None:
         """Adjust the host's total CPU demand by ``more`` millicores, which may be negative."""
         was_short = self._wanted > self._there
         self._wanted += more
@@ -247,4 +247,4 @@ class SharedCores:
             share = got / member.wanted
             if share != member.share:
                 member.share = share
-                member.pace_changed()
+                member.on_pace_changed()

@@ -7,26 +7,26 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, field_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.lint import DataFile
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
 from feitian_sim.workloads.traces import INSTANCE_FORMATS
-from feitian_sim.workloads.traces.opendc import fragments_name
+from feitian_sim.workloads.traces.opendc import derive_fragments_name
 
 
 class InstanceChanges(OperationMix, OneValue):
     """Relative weights of the operations that users perform on an instance during its lifetime."""
 
-    reboot: float = weight("restarts")
-    stop: float = weight("stops, each followed by a start")
-    migrate: float = weight("migrations to another host")
-    snapshot: float = weight("snapshots of the system disk")
-    resize: float = weight("stops for another flavour, then starts")
-    disk: float = weight("data disks that are attached, and passed on to another instance by the next of these")
-    copy_disk: float = weight("data disks that are made from a snapshot of the system disk, and attached")
-    restore_disk: float = weight("data disks that are detached, deleted, and made again from their snapshot")
+    reboot: float = declare_weight("restarts")
+    stop: float = declare_weight("stops, each followed by a start")
+    migrate: float = declare_weight("migrations to another host")
+    snapshot: float = declare_weight("snapshots of the system disk")
+    resize: float = declare_weight("stops for another flavour, then starts")
+    disk: float = declare_weight("data disks that are attached, and passed on to another instance by the next of these")
+    copy_disk: float = declare_weight("data disks that are made from a snapshot of the system disk, and attached")
+    restore_disk: float = declare_weight("data disks that are detached, deleted, and made again from their snapshot")
 
 
 class InstancesLoad(PacedLoad):
@@ -44,7 +44,7 @@ class InstancesLoad(PacedLoad):
     )
     image: str = Field(default="linux", description="The image; default linux.")
     lifetime: DurationDistribution = Field(
-        default=written("10m"),
+        default=mark_as_text("10m"),
         description="Time from when an instance runs until it is deleted, in time units or a distribution; default 10m.",
     )
     program: str = Field(
@@ -79,7 +79,7 @@ class InstancesLoad(PacedLoad):
         default_factory=InstanceChanges, description="What users do with an instance meanwhile; default nothing."
     )
     change_every: IntervalDistribution = Field(
-        default=written("1m"), description="Time between two changes of an instance, in time units; default 1m."
+        default=mark_as_text("1m"), description="Time between two changes of an instance, in time units; default 1m."
     )
 
     overlap: Ratio = Field(
@@ -95,7 +95,7 @@ class InstancesLoad(PacedLoad):
             raise ValueError("weights are not negative, and one of them is above 0")
         return flavours
 
-    def settings(self, cores: int, memory_bytes: int) -> dict[str, Any]:
+    def build_guest_settings(self, cores: int, memory_bytes: int) -> dict[str, Any]:
         """Return the guest program's settings for a VM with the given vCPUs and memory."""
         return {
             "cores": round(cores * self.cores_busy, 3),
@@ -151,9 +151,9 @@ class InstanceTraceLoad(Load):
 
     def data_files(self) -> list[DataFile]:
         """See :class:`Load`."""
-        return [DataFile(self.file), *companion_files(self.format, self.file)]
+        return [DataFile(self.file), *list_companion_files(self.format, self.file)]
 
 
-def companion_files(trace_format: str, file: str) -> list[DataFile]:
+def list_companion_files(trace_format: str, file: str) -> list[DataFile]:
     """Return the extra data files that a VM trace in this format needs."""
-    return [DataFile(fragments_name(file), derived=True)] if trace_format == "opendc" else []
+    return [DataFile(derive_fragments_name(file), derived=True)] if trace_format == "opendc" else []

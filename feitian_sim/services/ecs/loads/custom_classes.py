@@ -13,7 +13,7 @@ from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
 
 
-def of_packing(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
+def list_packing_classes(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
     """Yield the host policy of a packing load, if it is a user-defined class."""
     reference, options = split_reference(load.policy)
     if is_reference(reference):

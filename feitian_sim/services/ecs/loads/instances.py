@@ -84,7 +84,7 @@ class InstanceUsers:
         flavour = self._names[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
         lifetime_ns = config.lifetime.sample(draws)
         size = self._flavours[flavour]
-        settings = config.settings(size.cores, size.memory) if config.program == "load" else None
+        settings = config.build_guest_settings(size.cores, size.memory) if config.program == "load" else None
         try:
             name = yield from client.run(
                 flavour, image=config.image, program=config.program, settings=settings, group=self._group
@@ -213,7 +213,7 @@ class InstanceTrace:
         end_ns = context.duration_ns
         self._arrivals: list[tuple[InstanceRequest, str]] = []
         for request in reading.requests:
-            flavour = self._flavour_of(request)
+            flavour = self._choose_flavour(request)
             if end_ns is not None and config.start + self._scale_time(request.arrive_ns) >= end_ns:
                 account.unkeep(request.rows, AFTER_THE_END)
             elif request.gpu_thousandths:
@@ -235,7 +235,7 @@ class InstanceTrace:
     def _scale_time(self, time_ns: int) -> int:
         return round(time_ns * self.config.time_scale)
 
-    def _flavour_of(self, request: InstanceRequest) -> str:
+    def _choose_flavour(self, request: InstanceRequest) -> str:
         """The smallest flavour that an instance fits into; empty if there is none."""
         fitting = [
             (flavour.cores, flavour.memory, name)

@@ -18,7 +18,13 @@ from feitian_sim.services.ecs.facts import InstancePlaced
 from feitian_sim.services.ecs.records import Instance
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import OVERTAKEN, InvalidRequest, Tenant, error_of, wrong
+from feitian_sim.workloads.invalid_requests.tenant import (
+    OVERTAKEN,
+    InvalidRequest,
+    Tenant,
+    build_invalid_request,
+    catch_error,
+)
 
 
 class EcsTenant(Tenant):
@@ -29,12 +35,12 @@ class EcsTenant(Tenant):
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
         self._cell = cell = context.cell(EcsCell)
-        self._request = cell.client_of(self.endpoint(name), name, name=name).query
-        self._operator = cell.client_of(self.operator_endpoint(), name, name=f"{name}-operator")
+        self._request = cell.create_client_for(self.create_endpoint(name), name, name=name).query
+        self._operator = cell.create_client_for(self.create_operator_endpoint(), name, name=f"{name}-operator")
         flavours = cell.config.flavours
         self._smallest = min(flavours, key=lambda flavour: (flavours[flavour].cores, flavours[flavour].memory))
         # Names of the fixture's instances: the same in every attempt.
-        self._instances = [self.new_name() for _ in range(2)]
+        self._instances = [self.allocate_name() for _ in range(2)]
         # The hosts on which each instance was ever placed.
         self._hosts: dict[str, dict[str, None]] = {}
         self.sim.facts.subscribe(InstancePlaced, self._on_instance_placed)
@@ -42,19 +48,19 @@ class EcsTenant(Tenant):
     def _on_instance_placed(self, _: int, fact: InstancePlaced) -> None:
         self._hosts.setdefault(fact.instance, {})[fact.host] = None
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         self._cell.when_ready(then)
 
     def _run(self, **changes: Any) -> m.RunInstance:
         image = next(iter(self._cell.config.images))
-        return replace(m.RunInstance(self.new_name(), self.name, self._smallest, image), **changes)
+        return replace(m.RunInstance(self.allocate_name(), self.name, self._smallest, image), **changes)
 
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
         user = self.name
         first, second = self._instances
-        self._disk_token = self.new_name()
+        self._disk_token = self.allocate_name()
         self._running: str = (yield from self._request(self._run(name=first))).id
         self._stopped: str = (yield from self._request(self._run(name=second))).id
         yield from self._request(m.ChangeInstance(user, self._stopped, "stop"))
@@ -74,7 +80,7 @@ class EcsTenant(Tenant):
             )
         return str(states)
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         user, other, running, stopped, disk = self.name, f"{self.name}-other", self._running, self._stopped, self._disk
         table: dict[str, dict[str, object]] = {
@@ -92,9 +98,11 @@ class EcsTenant(Tenant):
                 "attach a disk to a missing instance": m.ChangeDisk(user, disk, "attach", "i-missing"),
             },
             errors.NO_DISK: {"delete the disk of another user": m.ChangeDisk(other, disk, "delete")},
-            errors.NO_SNAPSHOT: {"create a disk from a missing snapshot": m.CreateDisk(self.new_name(), user, 0, "s-no")},
+            errors.NO_SNAPSHOT: {
+                "create a disk from a missing snapshot": m.CreateDisk(self.allocate_name(), user, 0, "s-no")
+            },
             errors.NO_HOST: {"migrate to a missing host": m.MigrateInstance(user, running, "missing")},
-            errors.DISK_SIZE: {"create half a disk": m.CreateDisk(self.new_name(), user, GIB // 2)},
+            errors.DISK_SIZE: {"create half a disk": m.CreateDisk(self.allocate_name(), user, GIB // 2)},
             errors.INSTANCE_STATUS: {
                 "resize a running instance": m.ResizeInstance(user, running, self._smallest),
                 "reboot a stopped instance": m.ChangeInstance(user, stopped, "reboot"),
@@ -108,12 +116,16 @@ class EcsTenant(Tenant):
             **self._build_oversized_requests(),
         }
         for expected, messages in table.items():
-            yield from (wrong(name, expected, self._request, message) for name, message in messages.items())
+            yield from (
+                build_invalid_request(name, expected, self._request, message) for name, message in messages.items()
+            )
         delete = m.ChangeInstance(user, running, "delete")
-        yield wrong("delete an instance without the right", errors.FORBIDDEN, self._operator.query, delete)
-        yield wrong("await the instance of another user", errors.NO_INSTANCE, self._describe_as, other)
+        yield build_invalid_request(
+            "delete an instance without the right", errors.FORBIDDEN, self._operator.query, delete
+        )
+        yield build_invalid_request("await the instance of another user", errors.NO_INSTANCE, self._describe_as, other)
         # A new master knows neither the hosts nor what runs there.
-        yield wrong(
+        yield build_invalid_request(
             "migrate to the same host",
             errors.SAME_HOST,
             self._migrate_to_first_host,
@@ -147,7 +159,7 @@ class EcsTenant(Tenant):
         hosts = self._hosts[self._running]
         error = None
         if len(hosts) == 1:
-            error = yield from error_of(self._request(m.MigrateInstance(self.name, self._running, next(iter(hosts)))))
+            error = yield from catch_error(self._request(m.MigrateInstance(self.name, self._running, next(iter(hosts)))))
         if len(hosts) > 1:
             raise EcsError(OVERTAKEN)
         if error is not None:

@@ -24,7 +24,7 @@ from feitian_sim.services.ecs.placement import (
     PlacementGroup,
     Placer,
     estimate_stranded,
-    policy_from,
+    resolve_policy,
 )
 from feitian_sim.services.ecs.placement.hosts import CPU, GPU, MEMORY
 from feitian_sim.workloads.context import LoadContext
@@ -64,14 +64,14 @@ class InstancePacking:
         # Names may follow the position in the list. Hosts of one capacity are interchangeable, so that is the identity.
         counts: Counter[str] = Counter()
         for name, rack, machine_config in hosts:
-            capacity = _capacity(machine_config)
+            capacity = _build_capacity(machine_config)
             kind = f"{capacity.millicores}/{capacity.memory_bytes}/{capacity.gpus}/{capacity.gpu_model}"
             counts[kind] += 1
             self._hosts.add(name, rack, capacity, identity=f"{kind}#{counts[kind]}")
         self._instances = [0] * len(self._hosts)
         self._placer = Placer(
             self._hosts,
-            own if own is not None else policy_from(config.policy),
+            own if own is not None else resolve_policy(config.policy),
             context.stream(self.name, "placer", "choice"),
         )
         self._draws = context.stream(self.name, "requests", "draw")
@@ -87,7 +87,7 @@ class InstancePacking:
 
     def _run(self) -> None:
         config, hosts = self.config, self._hosts
-        needs = Counter(map(need_of, self._requests))
+        needs = Counter(map(build_need, self._requests))
         # Requests without GPUs would never add up to a share of the hosts' GPUs.
         row = GPU if hosts.capacity[GPU].any() and any(need.gpu_thousandths for need in needs) else CPU
         if config.demand is not None and row == CPU and not any(need.millicores for need in needs):
@@ -99,7 +99,7 @@ class InstancePacking:
             requests = _repeat_forever(self._requests, self._draws, is_shuffled=config.order == "shuffled")
         requested = tenths = 0
         for request in requests:
-            need = need_of(request)
+            need = build_need(request)
             self._place(request, need)
             requested += need.gpu_thousandths if row == GPU else need.millicores
             if 10 * requested >= (tenths + 1) * whole:
@@ -143,11 +143,11 @@ class InstancePacking:
         )  # fmt: skip
 
 
-def _capacity(machine: MachineConfig) -> Capacity:
+def _build_capacity(machine: MachineConfig) -> Capacity:
     return Capacity(machine.cores * MILLICORES, machine.memory, machine.gpus or 0, machine.gpu or "")
 
 
-def need_of(request: InstanceRequest) -> Need:
+def build_need(request: InstanceRequest) -> Need:
     """The resources that the requested instance needs on its host."""
     return Need(request.millicores, request.memory_bytes, request.gpu_thousandths, request.gpu_models)
 

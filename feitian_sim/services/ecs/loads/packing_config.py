@@ -8,8 +8,8 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, mo
 
 from feitian_sim.fuxi.job.program import is_reference
 from feitian_sim.kernel.units import parse_ratio
-from feitian_sim.services.ecs.loads.config import companion_files
-from feitian_sim.services.ecs.placement import policy_from
+from feitian_sim.services.ecs.loads.config import list_companion_files
+from feitian_sim.services.ecs.placement import resolve_policy
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.traces import INSTANCE_FORMATS
@@ -79,7 +79,7 @@ class PackingLoad(Load):
     @classmethod
     def _check_policy(cls, policy: str | dict[str, Any]) -> str | dict[str, Any]:
         if not is_reference(policy):
-            policy_from(policy)
+            resolve_policy(policy)
         return policy
 
     @model_validator(mode="after")
@@ -92,4 +92,4 @@ class PackingLoad(Load):
         """See :class:`Load`."""
         trace = DataFile(self.file, f"It is {INSTANCE_FORMATS[self.format].what_it_is}")
         hosts = [DataFile(self.hosts, "It lists the hosts")] if self.hosts is not None else []
-        return [trace, *hosts, *companion_files(self.format, self.file)]
+        return [trace, *hosts, *list_companion_files(self.format, self.file)]

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import numpy as np
 
-from feitian_sim.kernel.measures.metric import Direction, Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.metric import Direction, Measured, Metric, Tables, compute_ratio, select_rows
 
 
 def _sum_at_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
@@ -16,11 +16,11 @@ def _sum_at_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
     """
 
     def measure(tables: Tables) -> Measured:
-        ends = rows(tables.columns("ecs.packing"), is_end=True)
+        ends = select_rows(tables.columns("ecs.packing"), is_end=True)
         if not ends:
             return None
         total = float(np.sum(ends[column]))
-        return ratio(total, float(np.sum(ends[of]))) if of else total
+        return compute_ratio(total, float(np.sum(ends[of]))) if of else total
 
     return measure
 

@@ -98,7 +98,7 @@ class HostRegistry:
         self._detector.record_contact(self._machines[hello.machine], now_ns)
         host.held = hello.millicores, hello.memory_bytes
         if host.is_alive:
-            self._table.resize(self._row(host.name), Capacity(*host.held))
+            self._table.resize(self._get_host_index(host.name), Capacity(*host.held))
         self._open(host)
         return host
 
@@ -109,14 +109,14 @@ class HostRegistry:
             self._table.add(name, name.partition("/")[0], Capacity(0, 0), zone=self._zones[name])
         return host
 
-    def _row(self, name: str) -> int:
+    def _get_host_index(self, name: str) -> int:
         return self._table.index(name)
 
     def _open(self, host: Host) -> None:
         if host.is_alive and not host.is_vacated:
-            self._table.restore(self._row(host.name))
+            self._table.restore(self._get_host_index(host.name))
         else:
-            self._table.remove(self._row(host.name))
+            self._table.remove(self._get_host_index(host.name))
         self.on_change()
 
     def record_contact(self, name: str, now_ns: int) -> None:
@@ -142,9 +142,9 @@ class HostRegistry:
         self._open(host)
         return was_alive or bool(host.instances)
 
-    def next_check_ns(self, now_ns: int) -> int | None:
+    def compute_next_check_ns(self, now_ns: int) -> int | None:
         """Return the time of the next check for heartbeat timeouts, or None if no check is needed."""
-        return self._detector.next_check_ns(now_ns)
+        return self._detector.find_next_check_ns(now_ns)
 
     def vacate(self, name: str, is_vacated: bool) -> Host:
         """Close a host to new instances, or reopen it."""
@@ -165,11 +165,11 @@ class HostRegistry:
         if instance.pinned_to and leaving:
             return ""
         only = instance.pinned_to or only
-        source = self._row(leaving) if leaving else None
+        source = self._get_host_index(leaving) if leaving else None
         rows = [row for row, name in enumerate(self._table.names) if name != only] if only else []
         if among:
             rows += [row for row, name in enumerate(self._table.names) if name not in among]
-        need, group, zone, placed = need_of(instance), group_of(instance), None if only else instance.zone, None
+        need, group, zone, placed = build_need(instance), group_of(instance), None if only else instance.zone, None
         if zone is not None:
             elsewhere = (self._table.zone != zone).nonzero()[0].tolist()
             placed = self._placer.place(need, group, except_on=elsewhere, leaving=source)
@@ -180,7 +180,7 @@ class HostRegistry:
         self.on_change()
         return host
 
-    def disk_zone(self, host: str) -> int | None:
+    def get_disk_zone(self, host: str) -> int | None:
         """Return the zone that holds the disks of a host's instances; None if they are regional."""
         return self._zones[host] if self._zones[host] in self._disk_zones else None
 
@@ -193,7 +193,9 @@ class HostRegistry:
         """Restore the allocation of an instance that is known to be on the host ``name``."""
         host = self._get_or_add_host(name)
         group = group_of(instance)
-        placed = Placed(self._row(host.name), Taken(need_of(instance)), group.name if group is not None else "")
+        placed = Placed(
+            self._get_host_index(host.name), Taken(build_need(instance)), group.name if group is not None else ""
+        )
         self._placer.restore(placed)
         self._keep(instance, placed)
 
@@ -207,7 +209,7 @@ class HostRegistry:
 
     def free(self, instance: str, name: str) -> None:
         """Free the allocation of an instance on a host."""
-        row = self._row(name)
+        row = self._get_host_index(name)
         self._count(instance, -1)
         for placed in [allocation for allocation in self._placed.get(instance, ()) if allocation.host == row]:
             self._placed[instance].remove(placed)
@@ -222,13 +224,13 @@ class HostRegistry:
         if instance in self._placed:
             self.rack_sizes[int(self._table.rack[self._placed[instance][0].host])] += change
 
-    def places(self) -> dict[str, list[str]]:
+    def group_instances_by_host(self) -> dict[str, list[str]]:
         """The instances that have an allocation on each host."""
-        found: dict[str, list[str]] = {name: [] for name in self.hosts}
+        instances_by_host: dict[str, list[str]] = {name: [] for name in self.hosts}
         for instance, places in self._placed.items():
             for placed in places:
-                found[self._table.names[placed.host]].append(instance)
-        return found
+                instances_by_host[self._table.names[placed.host]].append(instance)
+        return instances_by_host
 
     @property
     def table(self) -> HostTable:
@@ -236,7 +238,7 @@ class HostRegistry:
         return self._table
 
 
-def need_of(instance: Instance) -> Need:
+def build_need(instance: Instance) -> Need:
     """The resources that an instance needs on its host."""
     return Need(instance.cores * MILLICORES, instance.memory_bytes)
 

@@ -18,7 +18,7 @@ from feitian_sim.services.ecs.errors import EcsError
 from feitian_sim.services.ecs.facts import RequestRejected
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.disk_requests import DATA_DEVICES, DiskRequests, check_unused
-from feitian_sim.services.ecs.paths import image_path
+from feitian_sim.services.ecs.paths import format_image_path
 from feitian_sim.services.ecs.records import SYSTEM_DEVICE, Disk, Goal, Instance, Snapshot
 
 _GOALS: dict[str, Goal] = {"start": "running", "stop": "stopped", "delete": "deleted"}
@@ -137,7 +137,7 @@ class InstanceRequests:
             settings=requested.settings,
             disks=attached,
             goal="running",
-            group=() if requested.group is None else _columns(requested.group),
+            group=() if requested.group is None else _get_group_fields(requested.group),
             security_group=requested.security_group,
         )
         self._controller.add(
@@ -156,7 +156,7 @@ class InstanceRequests:
                 known = ", ".join(config.images)
                 raise EcsError(errors.NO_IMAGE, f"there is no image {requested.image}; there are {known}")
             system = disks.build_disk(f"d-{stem}", requested.user, config.system_disk, "")
-            system = replace(system, layers=(image_path(requested.image),))
+            system = replace(system, layers=(format_image_path(requested.image),))
         found = [replace(system, instance=name, is_system=True)]
         for number, (size_bytes, snapshot) in enumerate(requested.disks, 1):
             found.append(
@@ -172,7 +172,7 @@ class InstanceRequests:
     def _change(self, call: Execution) -> None:
         requested: m.ChangeInstance = call.message
         instance, controller = self._get_instance(requested.user, requested.instance), self._controller
-        state = controller.state_of(instance)
+        state = controller.derive_instance_state(instance)
         if requested.change == "reboot":
             if state != "running":
                 raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only one that runs can be rebooted")
@@ -190,7 +190,7 @@ class InstanceRequests:
     def _resize(self, call: Execution) -> None:
         requested: m.ResizeInstance = call.message
         instance, flavour = self._get_instance(requested.user, requested.instance), self._get_flavour(requested.flavour)
-        state = self._controller.state_of(instance)
+        state = self._controller.derive_instance_state(instance)
         if state != "stopped":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only a stopped instance can be resized")
         self._check_quota(requested.user, 0, flavour.cores - instance.cores)
@@ -220,7 +220,7 @@ class InstanceRequests:
         kind: type[Any] = (
             Snapshot if requested.id.startswith("s-") else Disk if requested.id.startswith("d-") else Instance
         )
-        found = controller.log.all(kind).get(requested.id)
+        found = controller.log.get_all(kind).get(requested.id)
         if found is not None and found.user != requested.user:
             call.reply(m.Described(None, "gone"))
         elif kind is not Instance:
@@ -228,7 +228,7 @@ class InstanceRequests:
         elif requested.until:
             controller.await_state(requested.id, requested.until, partial(self._report_reached, call))
         else:
-            call.reply(m.Described(found, controller.state_of(found)))
+            call.reply(m.Described(found, controller.derive_instance_state(found)))
 
     def _report_reached(self, call: IncomingCall) -> None:
         requested: m.Describe = call.message
@@ -237,5 +237,5 @@ class InstanceRequests:
             call.reply(m.Described(self._controller.instances.get(requested.id), requested.until))
 
 
-def _columns(group: Any) -> tuple[Any, ...]:
+def _get_group_fields(group: Any) -> tuple[Any, ...]:
     return group.name, group.at_most_per_host, group.at_most_per_rack, group.spread

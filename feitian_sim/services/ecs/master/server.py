@@ -121,7 +121,7 @@ class EcsMaster(ElectedServer[Term]):
         controller = Controller(process, epoch, log, registry, parts.config, parts.programs)
         controller.on_pins_change = partial(self._publish_pins, Publisher(self.client, PINS_PATH), controller)
         disks = DiskRequests(sim, process, controller, pangu)
-        requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.names)
+        requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.list_names)
 
         def serve(call: IncomingCall) -> None:
             if self.term is not term:

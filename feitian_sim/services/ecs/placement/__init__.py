@@ -33,8 +33,8 @@ __all__ = [
     "PlacementGroup",
     "Placer",
     "Taken",
+    "build_policy",
     "estimate_stranded",
-    "policy_from",
 ]
 
 POLICIES: Mapping[str, type[HostPolicy]] = MappingProxyType(
@@ -49,9 +49,9 @@ POLICIES: Mapping[str, type[HostPolicy]] = MappingProxyType(
 )
 
 
-def policy_from(value: str | Mapping[str, Any] | HostPolicy) -> HostPolicy:
+def resolve_policy(value: str | Mapping[str, Any] | HostPolicy) -> HostPolicy:
     """Return the policy for an id, a mapping ``{kind: id, ...options}`` or a policy object.
 
     Raises ValueError.
     """
-    return kernel.policy_from(value, POLICIES, "host policy")
+    return kernel.build_policy(value, POLICIES, "host policy")

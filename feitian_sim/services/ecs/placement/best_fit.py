@@ -6,7 +6,7 @@ from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask
 from feitian_sim.services.ecs.placement.needs import Need
-from feitian_sim.services.ecs.placement.policy import ResourcePolicy, lowest
+from feitian_sim.services.ecs.placement.policy import ResourcePolicy, choose_lowest
 
 
 class BestFit(ResourcePolicy):
@@ -20,4 +20,4 @@ class BestFit(ResourcePolicy):
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """Return the allowed host with the least free capacity. ``need`` is ignored: it is equal on all hosts."""
-        return lowest(hosts, self.free_share(hosts), allowed)
+        return choose_lowest(hosts, self.free_share(hosts), allowed)

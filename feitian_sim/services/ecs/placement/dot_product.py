@@ -6,7 +6,7 @@ from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask
 from feitian_sim.services.ecs.placement.needs import Need
-from feitian_sim.services.ecs.placement.policy import ResourcePolicy, lowest, points
+from feitian_sim.services.ecs.placement.policy import ResourcePolicy, choose_lowest, convert_to_points
 
 
 class DotProduct(ResourcePolicy):
@@ -21,4 +21,4 @@ class DotProduct(ResourcePolicy):
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """Return the allowed host with the smallest dot product of free and requested resources."""
         product = self.free_share(hosts, (need.millicores, need.memory_bytes, need.gpu_thousandths))
-        return lowest(hosts, -points(1 - product / len(self.resources)), allowed)
+        return choose_lowest(hosts, -convert_to_points(1 - product / len(self.resources)), allowed)

@@ -19,7 +19,7 @@ from feitian_sim.services.ecs.placement.hosts import (
     Mask,
 )
 from feitian_sim.services.ecs.placement.needs import FrequentNeeds, Need
-from feitian_sim.services.ecs.placement.policy import HostPolicy, lowest, points
+from feitian_sim.services.ecs.placement.policy import HostPolicy, choose_lowest, convert_to_points
 
 #: Hosts that are scored at once; it bounds the memory.
 _AT_ONCE = 64
@@ -47,13 +47,13 @@ class FragmentationGradientDescent(HostPolicy):
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """Return the allowed host whose GPU fragmentation would grow least. Without GPUs, all hosts tie."""
         if not len(hosts.gpu_devices):
-            return lowest(hosts, np.zeros(len(hosts)), allowed)
+            return choose_lowest(hosts, np.zeros(len(hosts)), allowed)
 
         def score(indexes: Integers) -> Floats:
             growth = self._estimate_growth(hosts, need, indexes).min(axis=0)
-            return -points(1 / (1 + portable_math.exps(np.clip(growth, -_SURE, _SURE))))
+            return -convert_to_points(1 / (1 + portable_math.exps(np.clip(growth, -_SURE, _SURE))))
 
-        return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
+        return choose_lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """Return the host's GPU on which a fractional request would increase fragmentation least."""
@@ -65,7 +65,7 @@ class FragmentationGradientDescent(HostPolicy):
         All these hosts have room for the instance. The result has a row for each GPU on which a fractional request may be
         placed.
         """
-        frequent = hosts.expected.most_frequent(self.coverage)
+        frequent = hosts.expected.select_most_frequent(self.coverage)
         parts = [indexes[at : at + _AT_ONCE] for at in range(0, len(indexes), _AT_ONCE)]
         return np.concatenate([_estimate_batch_growth(hosts, need, part, frequent) for part in parts], axis=1)
 
@@ -113,7 +113,7 @@ def estimate_stranded(hosts: HostTable) -> tuple[int, int]:
 
     The next instance is drawn from the typical requests.
     """
-    frequent = hosts.expected.most_frequent()
+    frequent = hosts.expected.select_most_frequent()
     cores = 0
     for need, count in zip(frequent.needs, frequent.rows[3].tolist(), strict=True):
         cores += count * int(hosts.free[CPU][~hosts.can_fit(need)].clip(0).sum())

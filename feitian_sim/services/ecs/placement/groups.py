@@ -47,17 +47,20 @@ class GroupCounts:
 
         ``leaving``: the host that the VM migrates from. The VM does not count against its own rack and zone.
         """
-        whole = whole_group(group.name)
+        whole = strip_subgroup(group.name)
         if group.at_most_per_host:
             on_host = self._on_host.get(whole, {})
             allowed[[host for host, count in on_host.items() if count >= group.at_most_per_host]] = False
         if group.at_most_per_rack or group.spread:
-            counts = _of_hosts(self._in_rack.get(whole, {}), self._hosts.rack, leaving)
+            counts = _map_counts_to_hosts(self._in_rack.get(whole, {}), self._hosts.rack, leaving)
             if group.at_most_per_rack:
                 allowed &= counts < group.at_most_per_rack
             if group.spread and allowed.any():
                 zone = self._hosts.zone
-                in_zones = [_of_hosts(self._in_zone.get(name, {}), zone, leaving) for name in _levels(group.name)]
+                in_zones = [
+                    _map_counts_to_hosts(self._in_zone.get(name, {}), zone, leaving)
+                    for name in _list_group_levels(group.name)
+                ]
                 for there in (*in_zones, counts):
                     allowed &= there == there[allowed].min()
 
@@ -70,8 +73,8 @@ class GroupCounts:
         self._change(group, host, -1)
 
     def _change(self, group: str, host: int, by: int) -> None:
-        whole, rack, zone = whole_group(group), int(self._hosts.rack[host]), int(self._hosts.zone[host])
-        zones = [(self._in_zone, name, zone) for name in _levels(group)]
+        whole, rack, zone = strip_subgroup(group), int(self._hosts.rack[host]), int(self._hosts.zone[host])
+        zones = [(self._in_zone, name, zone) for name in _list_group_levels(group)]
         for counts, name, place in ((self._on_host, whole, host), (self._in_rack, whole, rack), *zones):
             of_group = counts.setdefault(name, {})
             of_group[place] = of_group.get(place, 0) + by
@@ -81,17 +84,17 @@ class GroupCounts:
                 del counts[name]
 
 
-def whole_group(group: str) -> str:
+def strip_subgroup(group: str) -> str:
     """The name of the group that a subgroup belongs to; for a group, its own."""
     return group.partition(SUBGROUP)[0]
 
 
-def _levels(group: str) -> tuple[str, ...]:
+def _list_group_levels(group: str) -> tuple[str, ...]:
     """The name of a subgroup and that of its group; only the name, for a group."""
-    return (group, whole_group(group)) if SUBGROUP in group else (group,)
+    return (group, strip_subgroup(group)) if SUBGROUP in group else (group,)
 
 
-def _of_hosts(counts: dict[int, int], domain: Integers, leaving: int | None) -> Integers:
+def _map_counts_to_hosts(counts: dict[int, int], domain: Integers, leaving: int | None) -> Integers:
     """For each host, the count of its rack or zone (``domain``), without a VM that is ``leaving`` a host."""
     table = np.zeros(int(domain.max(initial=0)) + 1, dtype=np.int64)
     table[list(counts)] = list(counts.values())

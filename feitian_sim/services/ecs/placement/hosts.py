@@ -247,12 +247,12 @@ class HostTable:
         scores, scored_at = kept
         stale = np.flatnonzero(allowed & (self._changed > scored_at))
         if len(stale):
-            first, same = self._distinct_states(stale)
+            first, same = self._deduplicate_states(stale)
             scores[stale] = score(stale[first])[same]
             scored_at[stale] = self._changes
         return cast(Floats, scores)
 
-    def _distinct_states(self, some: Integers) -> tuple[Integers, Integers]:
+    def _deduplicate_states(self, some: Integers) -> tuple[Integers, Integers]:
         """Deduplicate hosts by free resources: return one position per distinct state, and each host's state index."""
         resources = (self.free[:, some], np.sort(self.gpu_devices[:, some], axis=0), self._model[None, some])
         rows = np.ascontiguousarray(np.concatenate(resources).T)

@@ -44,7 +44,7 @@ class ExpectedNeeds:
         self._needs = sorted(needs.items(), key=lambda item: -item[1])
         self._found: dict[float, FrequentNeeds] = {}
 
-    def most_frequent(self, coverage: float = 1.0) -> FrequentNeeds:
+    def select_most_frequent(self, coverage: float = 1.0) -> FrequentNeeds:
         """Return the most frequent VM sizes that together make up the share ``coverage`` of all requests."""
         if coverage not in self._found:
             wanted, needs, rows = coverage * sum([count for _, count in self._needs]), [], []

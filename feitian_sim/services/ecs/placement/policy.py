@@ -56,16 +56,16 @@ class ResourcePolicy(HostPolicy):
         return total
 
 
-def points(scores: Floats) -> Floats:
+def convert_to_points(scores: Floats) -> Floats:
     """Convert scores between 0 and 1 to whole points from 0 to 100, as Kubernetes schedulers do.
 
-    Ties always go to the same host (see :func:`lowest`), whereas Kubernetes breaks them randomly for each pod. So
+    Ties always go to the same host (see :func:`choose_lowest`), whereas Kubernetes breaks them randomly for each pod. So
     instances that score nearly the same everywhere are packed together, and the other hosts stay empty.
     """
     return np.floor(100 * scores)
 
 
-def lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
+def choose_lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
     """Return the allowed host with the lowest score, or -1 if none is allowed.
 
     Ties go to the lowest :attr:`HostTable.rank`, which is seeded random, so host list order does not affect the result.

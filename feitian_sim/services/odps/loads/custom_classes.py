@@ -13,8 +13,8 @@ from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 MAP_REDUCE = ("feitian_sim.services.odps.map_reduce.MapReduceProgram", ("map", "reduce"))
 
 
-def of_queries(path: KeyPath, load: OdpsQueriesLoad, *_: object) -> Iterator[Named]:
+def list_query_classes(path: KeyPath, load: OdpsQueriesLoad, *_: object) -> Iterator[Named]:
     """Yield the user-defined MapReduce programs that the load's statements refer to."""
     for name, text in load.queries.items():
-        if (found := PROGRAM_STATEMENT.match(text)) is not None:
-            yield Named((*path, "queries", name), found[1], {}, *MAP_REDUCE)
+        if (program_match := PROGRAM_STATEMENT.match(text)) is not None:
+            yield Named((*path, "queries", name), program_match[1], {}, *MAP_REDUCE)

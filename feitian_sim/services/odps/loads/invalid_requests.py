@@ -13,7 +13,7 @@ from feitian_sim.services.odps.client import Answer, OdpsClient
 from feitian_sim.services.odps.records import Table
 from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, build_invalid_request
 
 #: A write above the quota is tried only for a quota below this.
 _MAX_BYTES = MIB
@@ -31,16 +31,16 @@ class OdpsTenant(Tenant):
         self._cell = cell = context.cell(OdpsCell)
         self._project = next(iter(cell.config.projects))
         self._table = name.replace("-", "_").lower()
-        self._client = cell.client_of(self.endpoint(name), self._project, name, name)
-        self._operator = cell.client_of(self.operator_endpoint(), self._project, name, f"{name}-operator")
+        self._client = cell.create_client_for(self.create_endpoint(name), self._project, name, name)
+        self._operator = cell.create_client_for(self.create_operator_endpoint(), self._project, name, f"{name}-operator")
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         self._cell.when_ready(then)
 
     def _run(self, text: str, project: str = "", client: OdpsClient | None = None) -> Generator[Any, Any, Answer]:
         """Run a statement without emitting client facts, so that invariants about valid statements ignore it."""
-        request = m.RunStatement(self.new_name(), self.name, project or self._project, text)
+        request = m.RunStatement(self.allocate_name(), self.name, project or self._project, text)
         return (client or self._client).execute(request)
 
     def _build_table_without_rows(self, project: str) -> Table:
@@ -63,27 +63,33 @@ class OdpsTenant(Tenant):
         rows = described["comment"].to_pylist()[-1].partition(",")[0]
         return str((partitions["partition"].to_pylist(), described["column"].to_pylist(), rows))
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         table, run, request = self._table, self._run, self._client.query
         drop, insert = f"DROP TABLE {table}", f"INSERT INTO TABLE {table} PARTITION (p='2')"
         elsewhere = m.UploadTable("missing", self._build_table_without_rows("missing"), ())
         foreign = m.PollQuery(self.name, "other", self._query)
         yield from (
-            wrong("run two statements at once", errors.PARSE, run, f"{drop}; {drop}"),
-            wrong("select a missing column", errors.SEMANTICS, run, f"{insert} SELECT missing FROM {table}"),
-            wrong("drop a missing table", errors.NO_TABLE, run, f"{drop}_missing"),
-            wrong("create a table that exists", errors.DDL, run, f"CREATE TABLE {table} (other BIGINT)"),
-            wrong("drop a missing partition", errors.DDL, run, f"ALTER TABLE {table} DROP PARTITION (p='2')"),
-            wrong("drop a table in a missing project", errors.NO_PROJECT, run, drop, "missing"),
-            wrong("upload a table to a missing project", errors.NO_PROJECT, request, elsewhere),
-            wrong("drop a table without the right", errors.FORBIDDEN, run, drop, "", self._operator),
-            wrong("ask for rows that are not known", errors.NO_ROWS, run, f"SELECT n FROM {table}_unknown"),
-            wrong("ask for the query of another project", errors.FAILED, request, foreign),
+            build_invalid_request("run two statements at once", errors.PARSE, run, f"{drop}; {drop}"),
+            build_invalid_request(
+                "select a missing column", errors.SEMANTICS, run, f"{insert} SELECT missing FROM {table}"
+            ),
+            build_invalid_request("drop a missing table", errors.NO_TABLE, run, f"{drop}_missing"),
+            build_invalid_request("create a table that exists", errors.DDL, run, f"CREATE TABLE {table} (other BIGINT)"),
+            build_invalid_request(
+                "drop a missing partition", errors.DDL, run, f"ALTER TABLE {table} DROP PARTITION (p='2')"
+            ),
+            build_invalid_request("drop a table in a missing project", errors.NO_PROJECT, run, drop, "missing"),
+            build_invalid_request("upload a table to a missing project", errors.NO_PROJECT, request, elsewhere),
+            build_invalid_request("drop a table without the right", errors.FORBIDDEN, run, drop, "", self._operator),
+            build_invalid_request(
+                "ask for rows that are not known", errors.NO_ROWS, run, f"SELECT n FROM {table}_unknown"
+            ),
+            build_invalid_request("ask for the query of another project", errors.FAILED, request, foreign),
         )
         overflow = f"{insert} SELECT CAST({2**63 - 1} + length('text') AS STRING)"
-        yield wrong("compute too large a number", errors.RUNTIME, run, overflow, undecided=_JOB_FAILED)
+        yield build_invalid_request("compute too large a number", errors.RUNTIME, run, overflow, undecided=_JOB_FAILED)
         max_bytes = self._cell.config.projects[self._project].storage
         if max_bytes is not None and max_bytes < _MAX_BYTES:
             too_much = f"{insert} SELECT repeat('x', {2 * max_bytes})"
-            yield wrong("write above the quota", errors.QUOTA, run, too_much, undecided=_JOB_FAILED)
+            yield build_invalid_request("write above the quota", errors.QUOTA, run, too_much, undecided=_JOB_FAILED)

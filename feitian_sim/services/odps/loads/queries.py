@@ -13,7 +13,7 @@ from feitian_sim.services.odps.facts import AnswerRead, SetupStatement, Statemen
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql import SqlError
-from feitian_sim.services.odps.sql.statements import tokens_of
+from feitian_sim.services.odps.sql.statements import tokenize_script
 from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
@@ -23,22 +23,22 @@ _USER = "odps-queries"
 _NAME = re.compile(r"--\s*name:\s*(\S+)")
 
 
-def statements_of(text: str) -> Iterator[tuple[str, str]]:
+def split_statements(text: str) -> Iterator[tuple[str, str]]:
     """Split a script into (name, statement) pairs.
 
     The name comes from the comment before the statement; otherwise it is the statement's number. After an unclosed quote
     or comment, the rest of the script is one statement, which fails when it is run.
     """
     try:
-        tokens, is_open = tokens_of(text), False
+        tokens, is_open = tokenize_script(text), False
     except SqlError as error:
         before = text.split("\n")[: error.line]
-        tokens, is_open = tokens_of("\n".join([*before[:-1], before[-1][: error.column - 1]])), True
+        tokens, is_open = tokenize_script("\n".join([*before[:-1], before[-1][: error.column - 1]])), True
     start = number = 0
     ends = [token.start for token in tokens if token.token_type.name == "SEMICOLON"]
     for end in (*ends, len(text)):
         piece, start = text[start:end], end + 1
-        if (is_open and end == len(text)) or tokens_of(piece):
+        if (is_open and end == len(text)) or tokenize_script(piece):
             number += 1
             named = _NAME.search(piece)
             yield named.group(1) if named else str(number), piece.strip()
@@ -47,7 +47,7 @@ def statements_of(text: str) -> Iterator[tuple[str, str]]:
 def _is_setup(text: str) -> bool:
     """Whether a statement creates a table without running a query."""
     try:
-        words = [token.token_type.name for token in tokens_of(text)]
+        words = [token.token_type.name for token in tokenize_script(text)]
     except SqlError:
         return False
     return words[:1] == ["CREATE"] and "SELECT" not in words
@@ -72,9 +72,9 @@ class QueryClients:
             if _is_setup(text):
                 self._sim.emit(SetupStatement(self.name, name))
         self._draws = context.stream(self.name, "statements", "choice")
-        workers = config.client_count(len(context.datacenter.machines)) or 1
+        workers = config.count_clients(len(context.datacenter.machines)) or 1
         self._clients = [
-            self._cell.client_of(endpoint, config.project, _USER, f"{self.name}-{number}", self.name)
+            self._cell.create_client_for(endpoint, config.project, _USER, f"{self.name}-{number}", self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, min(workers, 16), _USER))
         ]
         self._wants_rows = self._cell.has_rows(config.project) if config.answers is None else config.answers
@@ -87,7 +87,7 @@ class QueryClients:
         try:
             with open_text(context.data_file(file)) as opened:
                 script = opened.read()
-            found = list(statements_of(script))
+            found = list(split_statements(script))
         except UnicodeDecodeError:
             raise ScenarioError(f"load {self.name}: {file} is not in UTF-8; save it in that encoding") from None
         names = [name for name, _ in found]

@@ -19,9 +19,9 @@ from sqlglot.optimizer.scope import traverse_scope
 from sqlglot.schema import MappingSchema
 
 from feitian_sim.services.odps.sql.dialect import MaxCompute
-from feitian_sim.services.odps.sql.errors import NO_TABLE, rejection_reason, suggest_name
+from feitian_sim.services.odps.sql.errors import NO_TABLE, build_error_at_node, suggest_name
 from feitian_sim.services.odps.sql.functions import RANDOM, rewrite_for_engine
-from feitian_sim.services.odps.sql.rows import column
+from feitian_sim.services.odps.sql.rows import build_column
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps.sql.catalogue import Catalogue
@@ -41,7 +41,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         _unify_distribution(select)
         _read_hints(select)
         if (group := select.args.get("group")) and group.find(exp.Tuple):
-            group.set("expressions", [member for item in group.expressions for member in _members(item)])
+            group.set("expressions", [member for item in group.expressions for member in _list_members(item)])
         _write_out_semi_joins(select)
     schema = _build_schema(query, catalogue)
     _check_join_columns(query, schema)
@@ -55,7 +55,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         name = str(error).rpartition(" ")[2]
         nodes = (node for node in written.find_all(exp.Identifier, exp.Literal) if node.name.lower() == name)
         aliases = {relation.alias_or_name.lower() for relation in written.find_all(exp.Table, exp.Subquery)} - {name}
-        raise rejection_reason(f"{error}{suggest_name(name, aliases)}", next(nodes, None)) from None
+        raise build_error_at_node(f"{error}{suggest_name(name, aliases)}", next(nodes, None)) from None
     _make_aliases_unique(bound)
     for select in bound.find_all(exp.Select):
         _name_outputs(select)
@@ -71,7 +71,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         if distribute := select.args.get("distribute"):
             select.meta["distribute"] = tuple(key.this.copy() for key in distribute.pop().expressions)
         if select.meta.pop("distribute_evenly", False):
-            select.meta["distribute"] = tuple(column(name) for name in select.named_selects)
+            select.meta["distribute"] = tuple(build_column(name) for name in select.named_selects)
     return bound
 
 
@@ -97,7 +97,7 @@ def _read_hints(select: exp.Select) -> None:
     names = tuple(table.name.lower() for call in hint.expressions for table in call.expressions)
     for name in names:
         if name not in known:
-            raise rejection_reason(f"the hint names no table or alias {name}{suggest_name(name, known)}", select)
+            raise build_error_at_node(f"the hint names no table or alias {name}{suggest_name(name, known)}", select)
     select.meta["mapjoin"] = names
     select.set("hint", None)
 
@@ -118,7 +118,7 @@ def _unify_distribution(select: exp.Select) -> None:
         select.set(part, None)
     if clause and clause.find(*RANDOM):
         if used := clause.find(exp.Column):
-            raise rejection_reason("a distribution by rand() cannot also use columns", used)
+            raise build_error_at_node("a distribution by rand() cannot also use columns", used)
         select.meta["distribute_evenly"] = True
     elif clause:
         keys = [key if isinstance(key, exp.Ordered) else exp.Ordered(this=key) for key in clause.expressions]
@@ -133,7 +133,7 @@ def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
             known |= {alias.alias.lower() for alias in query.find_all(exp.Alias)}
             known |= {c.name.lower() for alias in query.find_all(exp.TableAlias) for c in alias.columns}
             if name.name.lower() not in known:
-                raise rejection_reason(f"no column {name.name} to join by{suggest_name(name.name, known)}", name)
+                raise build_error_at_node(f"no column {name.name} to join by{suggest_name(name.name, known)}", name)
 
 
 def _build_schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
@@ -142,12 +142,12 @@ def _build_schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
     columns: dict[str, object] = {}
     for table in list(query.find_all(exp.Table)):
         name = ".".join(part.name for part in table.parts).lower()
-        found = catalogue.schema(name)
+        found = catalogue.find_schema(name)
         if found is None and name in defined:
             continue
         if found is None:
-            raise rejection_reason(
-                f"no table {name}{suggest_name(name, {*catalogue.names(), *defined})}", table, NO_TABLE
+            raise build_error_at_node(
+                f"no table {name}{suggest_name(name, {*catalogue.list_names(), *defined})}", table, NO_TABLE
             )
         if table.db:
             table.set("alias", table.args.get("alias") or exp.TableAlias(this=exp.to_identifier(table.name)))
@@ -162,7 +162,7 @@ def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
     scopes = traverse_scope(bound)
     known: dict[int, dict[str, list[str]]] = {}
     for scope in scopes:
-        known[id(scope)] = {name: _columns_of(source, schema) for name, (_, source) in scope.selected_sources.items()}
+        known[id(scope)] = {name: _list_columns(source, schema) for name, (_, source) in scope.selected_sources.items()}
     for scope in scopes:
         reach: dict[str, list[str]] = {}
         outer: Any = scope
@@ -173,22 +173,22 @@ def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
         for found in scope.columns:
             if found.table:
                 if found.table not in reach:
-                    raise rejection_reason(f"no table or alias {found.table}{suggest_name(found.table, reach)}", found)
+                    raise build_error_at_node(f"no table or alias {found.table}{suggest_name(found.table, reach)}", found)
                 there = reach[found.table]
                 if there and found.name not in there:
-                    raise rejection_reason(
+                    raise build_error_at_node(
                         f"no column {found.name} in {found.table}{suggest_name(found.name, there)}", found
                     )
             elif found.name not in outputs or not found.find_ancestor(exp.Order, exp.Having, exp.Qualify):
                 names = [name for there in reach.values() for name in there]
                 if names.count(found.name) > 1:
                     places = " and ".join(sorted(t for t, there in reach.items() if found.name in there))
-                    raise rejection_reason(f"column {found.name} is ambiguous: it is in {places}", found)
+                    raise build_error_at_node(f"column {found.name} is ambiguous: it is in {places}", found)
                 tables = ", ".join(reach) or "a query without FROM"
-                raise rejection_reason(f"no column {found.name} in {tables}{suggest_name(found.name, names)}", found)
+                raise build_error_at_node(f"no column {found.name} in {tables}{suggest_name(found.name, names)}", found)
 
 
-def _columns_of(source: Any, schema: MappingSchema) -> list[str]:
+def _list_columns(source: Any, schema: MappingSchema) -> list[str]:
     """The columns of a relation, none if they are not known."""
     if isinstance(source, exp.Table):
         return list(schema.column_names(source, dialect=MaxCompute))
@@ -247,15 +247,15 @@ def _write_out_sets(group: exp.Group) -> None:
         *(g for kind in ("rollup", "cube", "grouping_sets") for g in group.args.get(kind) or []),
     ]:
         if isinstance(item, exp.Rollup):
-            members = [_members(e) for e in (item.expressions or plain)]
+            members = [_list_members(e) for e in (item.expressions or plain)]
             parts.append([list(chain(*members[:n])) for n in range(len(members), -1, -1)])
         elif isinstance(item, exp.Cube):
-            members = [_members(e) for e in (item.expressions or plain)]
+            members = [_list_members(e) for e in (item.expressions or plain)]
             _check_set_count(2 ** len(members), group)
             kept = product((True, False), repeat=len(members))
             parts.append([list(chain(*(m for m, keep in zip(members, c, strict=True) if keep))) for c in kept])
         elif isinstance(item, exp.GroupingSets):
-            parts.append([_members(e) for e in item.expressions])
+            parts.append([_list_members(e) for e in item.expressions])
     if not parts:
         return
     _check_set_count(prod(map(len, parts)), group)
@@ -274,10 +274,10 @@ def _write_out_sets(group: exp.Group) -> None:
 
 def _check_set_count(count: int, group: exp.Group) -> None:
     if count > MAX_GROUPING_SETS:
-        raise rejection_reason(f"GROUP BY has {count} grouping sets; the maximum is {MAX_GROUPING_SETS}", group)
+        raise build_error_at_node(f"GROUP BY has {count} grouping sets; the maximum is {MAX_GROUPING_SETS}", group)
 
 
-def _members(item: exp.Expr) -> list[exp.Expr]:
+def _list_members(item: exp.Expr) -> list[exp.Expr]:
     if isinstance(item, exp.Tuple):
         return list(item.expressions)
     return [item.this if isinstance(item, exp.Paren) else item]
@@ -335,5 +335,5 @@ def _break_ties(query: exp.Query, *, root: bool) -> None:
         query.set("order", order)
     ordered = {o.this for o in order.expressions}
     for name in query.named_selects:
-        if column(name) not in ordered:
-            order.append("expressions", exp.Ordered(this=column(name), nulls_first=True))
+        if build_column(name) not in ordered:
+            order.append("expressions", exp.Ordered(this=build_column(name), nulls_first=True))

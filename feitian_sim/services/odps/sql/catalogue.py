@@ -64,16 +64,16 @@ class TableStatistics:
 class Catalogue(Protocol):
     """The metadata of a project's tables. Names are in lower case."""
 
-    def schema(self, name: str) -> TableSchema | None:
+    def find_schema(self, name: str) -> TableSchema | None:
         """The schema of a table, None if there is no such table."""
 
-    def names(self) -> tuple[str, ...]:
+    def list_names(self) -> tuple[str, ...]:
         """All tables, in order."""
 
-    def statistics(self, name: str) -> TableStatistics | None:
+    def find_statistics(self, name: str) -> TableStatistics | None:
         """Statistics of a table, None where they are not known."""
 
-    def partitions(self, name: str) -> tuple[PartitionSpec, ...]:
+    def list_partitions(self, name: str) -> tuple[PartitionSpec, ...]:
         """The partitions of a table, in order; empty if it is not partitioned."""
 
 
@@ -85,18 +85,18 @@ class Tables:
     figures: Mapping[str, TableStatistics] = field(default_factory=lambda: MappingProxyType({}))
     parts: Mapping[str, tuple[PartitionSpec, ...]] = field(default_factory=lambda: MappingProxyType({}))
 
-    def schema(self, name: str) -> TableSchema | None:
+    def find_schema(self, name: str) -> TableSchema | None:
         """The schema of a table, None if there is no such table."""
         return self.schemas.get(name)
 
-    def names(self) -> tuple[str, ...]:
+    def list_names(self) -> tuple[str, ...]:
         """All tables, in order."""
         return tuple(sorted(self.schemas))
 
-    def statistics(self, name: str) -> TableStatistics | None:
+    def find_statistics(self, name: str) -> TableStatistics | None:
         """Statistics of a table, None where they are not known."""
         return self.figures.get(name)
 
-    def partitions(self, name: str) -> tuple[PartitionSpec, ...]:
+    def list_partitions(self, name: str) -> tuple[PartitionSpec, ...]:
         """The partitions of a table, in order."""
         return self.parts.get(name, ())

@@ -21,13 +21,13 @@ KINDS = {
 }
 
 
-def conjuncts(condition: Expr | None) -> list[Expr]:
+def split_conjuncts(condition: Expr | None) -> list[Expr]:
     """The conjuncts of a condition. Terms common to all branches of an OR are factored out."""
     if condition is None:
         return []
     match condition.unnest():
         case exp.And() as both:
-            return [*conjuncts(both.this), *conjuncts(both.expression)]
+            return [*split_conjuncts(both.this), *split_conjuncts(both.expression)]
         case exp.Or() as either:
             return _factor_or(either)
         case other:
@@ -36,7 +36,7 @@ def conjuncts(condition: Expr | None) -> list[Expr]:
 
 def _factor_or(either: exp.Or) -> list[Expr]:
     """Return the conjuncts of an OR after factoring: (a AND b) OR (a AND c) becomes a AND (b OR c)."""
-    branches = [conjuncts(branch) for branch in either.flatten()]
+    branches = [split_conjuncts(branch) for branch in either.flatten()]
     common = [part for part in branches[0] if all(part in branch for branch in branches[1:])]
     if not common:
         return [either]
@@ -45,14 +45,14 @@ def _factor_or(either: exp.Or) -> list[Expr]:
 
 
 @lru_cache(maxsize=10_000)
-def tables_of(expression: Expr) -> tuple[str, ...]:
+def list_table_aliases(expression: Expr) -> tuple[str, ...]:
     """The aliases of the relations whose columns the expression uses, subqueries included."""
-    return tuple(dict.fromkeys(found.table for found in expression.find_all(exp.Column)))
+    return tuple(dict.fromkeys(column_node.table for column_node in expression.find_all(exp.Column)))
 
 
 def within(expression: Expr, tables: Collection[str]) -> bool:
     """Return whether the expression uses at least one column, and only columns of ``tables``."""
-    used = tables_of(expression)
+    used = list_table_aliases(expression)
     return bool(used) and all(table in tables for table in used)
 
 
@@ -61,24 +61,26 @@ def has_query(expression: Expr) -> bool:
     return expression.find(exp.Query) is not None
 
 
-def family(expression: Expr) -> str | None:
+def get_type_family(expression: Expr) -> str | None:
     """Return the expression's type family: "number", "text", "time", "boolean", or None for any other."""
     return KINDS.get(expression.type.this) if expression.type is not None else None
 
 
-def equal_pairs(conditions: Iterable[Expr], lefts: Collection[str], rights: Collection[str]) -> list[tuple[Expr, Expr]]:
+def list_equi_join_keys(
+    conditions: Iterable[Expr], lefts: Collection[str], rights: Collection[str]
+) -> list[tuple[Expr, Expr]]:
     """Return the equi-join keys in the conditions, as pairs of (left expression, right expression)."""
     pairs = []
     for condition in conditions:
         if isinstance(condition, exp.EQ | exp.NullSafeEQ) and not has_query(condition):
-            first, two = condition.this.unnest(), condition.expression.unnest()
-            if within(two, lefts):
-                first, two = two, first
+            first, second = condition.this.unnest(), condition.expression.unnest()
+            if within(second, lefts):
+                first, second = second, first
             if (
                 within(first, lefts)
-                and within(two, rights)
-                and family(first) is not None
-                and family(first) == family(two)
+                and within(second, rights)
+                and get_type_family(first) is not None
+                and get_type_family(first) == get_type_family(second)
             ):
-                pairs.append((first, two))
+                pairs.append((first, second))
     return pairs

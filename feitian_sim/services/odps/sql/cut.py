@@ -23,34 +23,40 @@ from typing import TYPE_CHECKING
 from sqlglot import exp
 
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
-from feitian_sim.services.odps.sql.conditions import conjuncts, equal_pairs, family, has_query, tables_of
-from feitian_sim.services.odps.sql.errors import rejection_reason
+from feitian_sim.services.odps.sql.conditions import (
+    get_type_family,
+    has_query,
+    list_equi_join_keys,
+    list_table_aliases,
+    split_conjuncts,
+)
+from feitian_sim.services.odps.sql.errors import build_error_at_node
 from feitian_sim.services.odps.sql.estimates import (
     MATCHED_SHARE,
     NOTHING,
     OUTER_KEYS,
     UNKNOWN_ROWS,
     derive_statistics,
+    derive_union_statistics,
     estimate_containment,
     estimate_match_share,
+    estimate_width_bytes,
     find_null_rejecting,
-    residual_conditions,
-    union_statistics,
-    width_bytes,
+    select_residual_conditions,
     with_width,
 )
-from feitian_sim.services.odps.sql.grouping import aggregates_in, plan_distinct, plan_group_by, plan_windows
+from feitian_sim.services.odps.sql.grouping import list_aggregates, plan_distinct, plan_group_by, plan_windows
 from feitian_sim.services.odps.sql.joins import (
     ALL_PAIRS,
     Joiner,
     join_order,
     match_operators,
     pair_operators,
-    pairs_in_place,
+    select_aligned_pairs,
 )
 from feitian_sim.services.odps.sql.operators import Operator, RowCount
 from feitian_sim.services.odps.sql.pushdown import prune_through_joins, simplify_outer_joins
-from feitian_sim.services.odps.sql.rows import SINGLE, UNKNOWN, PartitionScan, Rows, column, identifier
+from feitian_sim.services.odps.sql.rows import SINGLE, UNKNOWN, PartitionScan, Rows, build_column, build_identifier
 from feitian_sim.services.odps.sql.skew import aggregate_classes, normalize
 from feitian_sim.services.odps.sql.stage_writer import SelectClauses, StageWriter, charge_select
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
@@ -89,7 +95,9 @@ class Unplanned(Exception):
     """Raised for a query form that cannot be split into stages and must run on a single task instance."""
 
 
-def drafts_of(query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *, gathered: bool = False) -> list[Draft]:
+def cut_into_drafts(
+    query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *, gathered: bool = False
+) -> list[Draft]:
     """Split a query into preliminary stages, in dependency order; the last stage produces the result.
 
     `gathered`: send all rows to one task instance, which computes the whole query.
@@ -117,7 +125,7 @@ class _Cutter:
 
     def answer(self, query: exp.Query) -> None:
         """Plan the stages of a top-level query; the last stage produces its result."""
-        outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
+        outputs: dict[Expr, str] = {build_column(name): name for name in query.named_selects}
         rows, clauses = self._plan_body(query)
         if (clauses.order and not query.meta.get("sort_locally")) or clauses.limit is not None:
             rows = self._gather_first_rows(rows, clauses, list(outputs))
@@ -136,7 +144,7 @@ class _Cutter:
     def query(self, query: exp.Query) -> Rows:
         """Plan an inner query and return its rows, named by its unqualified output columns."""
         before, written = dict(self._common), len(self.writer.drafts)
-        outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
+        outputs: dict[Expr, str] = {build_column(name): name for name in query.named_selects}
         try:
             rows, clauses = self._plan_body(query)
         except Unplanned:
@@ -171,7 +179,9 @@ class _Cutter:
         if with_ := query.args.get("with_"):
             self._plan_common(query, with_)
         order = tuple(query.args["order"].expressions) if query.args.get("order") else ()
-        clauses = SelectClauses(order=order, limit=_number(query, "limit"), offset=_number(query, "offset"))
+        clauses = SelectClauses(
+            order=order, limit=_read_clause_number(query, "limit"), offset=_read_clause_number(query, "offset")
+        )
         if isinstance(query, exp.Select):
             return self._select(query, order), clauses
         if isinstance(query, exp.SetOperation):
@@ -203,14 +213,14 @@ class _Cutter:
             if table.name in defined:
                 continue
             if any(value and part not in ("this", "alias", "joins") for part, value in table.args.items()):
-                raise rejection_reason(f"{table.name} cannot be read in this way", table)
+                raise build_error_at_node(f"{table.name} cannot be read in this way", table)
             alias = table.alias_or_name
             used: list[Expr] = list(dict.fromkeys(c for c in query.find_all(exp.Column) if c.table == alias))
             common = self._common.get(table.name)
             rows = self._qualify_columns(common, alias) if common else self._plan_scan(table.name, alias)
             rows = self.writer.end_stage(rows, used, exchange="shuffle" if single else "broadcast", gather=single)
             read = self.writer.build_select(rows, {c: c.name for c in used})
-            made = exp.Subquery(this=read, alias=exp.TableAlias(this=identifier(alias)))
+            made = exp.Subquery(this=read, alias=exp.TableAlias(this=build_identifier(alias)))
             made.set("joins", table.args.get("joins"))
             table.replace(made)
             inputs += rows.inputs
@@ -221,13 +231,15 @@ class _Cutter:
     def _select(self, select: exp.Select, order: Sequence[Expr]) -> Rows:
         if any(value and part not in PARTS for part, value in select.args.items()):
             raise Unplanned
-        outputs: dict[Expr, Expr] = {column(s.alias_or_name): _strip_parentheses(s.unalias()) for s in select.selects}
+        outputs: dict[Expr, Expr] = {
+            build_column(s.alias_or_name): _strip_parentheses(s.unalias()) for s in select.selects
+        }
         keys = select.args["group"].expressions if select.args.get("group") else []
-        having, qualify = (conjuncts(_condition(select, part)) for part in ("having", "qualify"))
+        having, qualify = (split_conjuncts(_get_condition(select, part)) for part in ("having", "qualify"))
         distribute = [_strip_parentheses(key) for key in select.meta.get("distribute", ())]
         upper = [*outputs.values(), *order, *having, *qualify, *distribute]
         rows = self._from(select, [*keys, *upper])
-        aggregates = aggregates_in(upper)
+        aggregates = list_aggregates(upper)
         windows = [w for e in upper for w in e.find_all(exp.Window)]
         if any(has_query(e) for e in (*keys, *aggregates, *windows, *order, *distribute)):
             raise Unplanned
@@ -256,35 +268,37 @@ class _Cutter:
         """Apply filter conditions to the rows, planning any subqueries that they contain."""
         for number, condition in enumerate(conditions):
             rows, ready = self._plan_subqueries(rows, condition, [*conditions[number:], *later], is_filter=True)
-            rows = rows.where([ready])
+            rows = rows.add_filters([ready])
         return rows
 
     # ---- FROM and WHERE
 
     def _from(self, select: exp.Select, later: Sequence[Expr]) -> Rows:
         """Plan a SELECT's FROM, JOIN and WHERE clauses, and return the resulting rows."""
-        where = conjuncts(_condition(select, "where"))
+        where = split_conjuncts(_get_condition(select, "where"))
         start = select.args.get("from_")
         if start is None:
             return self._apply_filters(Rows(None, (), {}, SINGLE, 1), where, later)
         joins = [j for j in select.args.get("joins") or [] if not isinstance(j.this, exp.Lateral)]
         views = [j for j in select.args.get("joins") or [] if isinstance(j.this, exp.Lateral)]
         items = {item.alias_or_name: item for item in (start.this, *(join.this for join in joins))}
-        kinds = simplify_outer_joins({join.this.alias_or_name: _kind(join) for join in joins}, where)
-        ons = {join.this.alias_or_name: conjuncts(join.args.get("on")) for join in joins}
+        kinds = simplify_outer_joins({join.this.alias_or_name: _classify_join(join) for join in joins}, where)
+        ons = {join.this.alias_or_name: split_conjuncts(join.args.get("on")) for join in joins}
         if any(has_query(condition) for on in ons.values() for condition in on):
             raise Unplanned
         missing = _can_be_missing(list(items), kinds)
-        early = [c for c in where if not has_query(c) and all(t in items and t not in missing for t in tables_of(c))]
+        early = [
+            c for c in where if not has_query(c) and all(t in items and t not in missing for t in list_table_aliases(c))
+        ]
         late = [c for c in where if c not in early]
         if reordered := set(kinds.values()) <= {"INNER"}:
             early += [condition for on in ons.values() for condition in on]
             ons = {}
         everything = [*later, *late, *early, *(c for on in ons.values() for c in on), *views]
-        filters = [c for c in early if len(tables_of(c)) == 1]
+        filters = [c for c in early if len(list_table_aliases(c)) == 1]
         sources = {}
         for alias, item in items.items():
-            own = [c for c in early if tables_of(c) == (alias,)]
+            own = [c for c in early if list_table_aliases(c) == (alias,)]
             early = [c for c in early if c not in own]
             sources[alias] = self._plan_source(item, alias, own, everything)
             required = ons.get(alias, []) if kinds.get(alias) in ("INNER", "LEFT") else []
@@ -292,27 +306,27 @@ class _Cutter:
         order = join_order(sources, early, self._joiner.hinted) if reordered else list(items)
         rows = sources[order[0]]
         for number, alias in enumerate(order[1:], 2):
-            ready = [c for c in early if all(t in order[:number] for t in tables_of(c))]
+            ready = [c for c in early if all(t in order[:number] for t in list_table_aliases(c))]
             early = [c for c in early if c not in ready]
             still = [*later, *late, *early, *views, *(c for other in order[number:] for c in ons.get(other, []))]
             on, kind = ons.get(alias, []), kinds.get(alias, "INNER")
             if kind == "INNER":
                 on, ready = [*on, *ready], []
             rows = self._joiner.plan_join(rows, sources[alias], kind, on, [*still, *ready])
-            rows = rows.where(ready)
-        rows = rows.where(early)
+            rows = rows.add_filters(ready)
+        rows = rows.add_filters(early)
         for number, view in enumerate(views, 1):
             rows = self._apply_lateral_view(rows, view, [*later, *late, *views[number:]])
         return self._apply_filters(rows, late, later)
 
     def _apply_lateral_view(self, rows: Rows, view: exp.Join, later: Sequence[Expr]) -> Rows:
         """Apply a LATERAL VIEW, which repeats each row once for every element of its list."""
-        names = [column(c.name, view.this.alias) for c in view.this.args["alias"].columns]
+        names = [build_column(c.name, view.this.alias) for c in view.this.args["alias"].columns]
         join = rows.place(view)
         assert isinstance(join, exp.Join)
         rows = charge_select(rows, [view])
         rows = replace(rows, joins=(*rows.joins, join), places=rows.places | {name: name for name in names})
-        rows = rows.with_operators(Operator("pair", rows.row_count()))
+        rows = rows.with_operators(Operator("pair", rows.build_row_count()))
         return self.writer.nest(rows, rows.find_needed(later))
 
     def _plan_source(self, item: Expr, alias: str, conditions: list[Expr], later: Sequence[Expr]) -> Rows:
@@ -326,7 +340,7 @@ class _Cutter:
         elif isinstance(item, exp.Subquery) and isinstance(item.this, exp.Query):
             rows = self._qualify_columns(self.query(item.this), alias)
         elif isinstance(item, exp.Values):
-            names = [column(c.name, alias) for c in item.args["alias"].columns]
+            names = [build_column(c.name, alias) for c in item.args["alias"].columns]
             rows = Rows(item, (), {name: name for name in names}, SINGLE, len(item.expressions))
         else:
             raise Unplanned
@@ -334,22 +348,22 @@ class _Cutter:
 
     def _plan_scan(self, name: str, alias: str) -> Rows:
         """Plan the scan of a whole table. Filters prune its partitions later."""
-        schema = self._catalogue.schema(name)
+        schema = self._catalogue.find_schema(name)
         assert schema is not None
-        known = self._catalogue.statistics(name)
+        known = self._catalogue.find_statistics(name)
         count: float = known.rows if known else UNKNOWN_ROWS
         partitions = None
         scan = None
         if schema.partitioned_by:
-            partitions = self._catalogue.partitions(name)
+            partitions = self._catalogue.list_partitions(name)
             weights = known.partition_rows if known and known.partition_rows else [1] * len(partitions)
             scan = PartitionScan(schema.partitioned_by, dict(zip(partitions, weights, strict=True)))
         figures = known.columns if known else {}
         statistics: dict[Expr, ColumnStatistics] = {
-            column(c.name, alias): with_width(figures.get(c.name, NOTHING), width_bytes(c.type))
+            build_column(c.name, alias): with_width(figures.get(c.name, NOTHING), estimate_width_bytes(c.type))
             for c in schema.all_columns
         }
-        table = exp.Table(this=identifier(alias))
+        table = exp.Table(this=build_identifier(alias))
         return Rows(
             relation=table,
             inputs=(TableInput(alias, name, (), partitions),),
@@ -362,16 +376,16 @@ class _Cutter:
 
     def _qualify_columns(self, rows: Rows, alias: str) -> Rows:
         """Qualify the columns of an inner query's rows with ``alias``, making them a relation of the outer query."""
-        names: dict[Expr, Expr] = {column(name.name, alias): name for name in rows.places}
+        names: dict[Expr, Expr] = {build_column(name.name, alias): name for name in rows.places}
         places = {new: rows.places[old] for new, old in names.items()}
         is_input = rows.is_plain and isinstance(rows.relation, exp.Table) and len(rows.inputs) == 1 and not rows.operators
         if is_input and isinstance(rows.inputs[0], StageInput):
             # A stage that is read several times has a name for each use.
-            moved: dict[Expr, Expr] = {place: column(place.name, alias) for place in places.values()}
+            moved: dict[Expr, Expr] = {place: build_column(place.name, alias) for place in places.values()}
             places = {new: moved[place] for new, place in places.items()}
             rows = replace(
                 rows,
-                relation=exp.Table(this=identifier(alias)),
+                relation=exp.Table(this=build_identifier(alias)),
                 inputs=(replace(rows.inputs[0], name=alias),),
                 spread=rows.spread.rename_keys(moved),
             )
@@ -391,10 +405,10 @@ class _Cutter:
         if not has_query(expression):
             return rows, expression
         root = exp.Paren(this=expression.copy())
-        for query in _top_queries(root):
+        for query in _list_outermost_subqueries(root):
             inside = _collect_aliases(query)
             if all(c.table in inside for c in query.find_all(exp.Column) if c.table):
-                may_shuffle = is_filter and not stay and _membership_test(query) is root.this
+                may_shuffle = is_filter and not stay and _find_membership_test(query) is root.this
                 rows, new = self._plan_uncorrelated(rows, query, later, may_shuffle=may_shuffle)
             else:
                 rows, new = self._plan_correlated(rows, query, inside, later, stay=stay)
@@ -408,9 +422,13 @@ class _Cutter:
         """Plan a subquery that uses no outer column. It is broadcast, unless it is the large side of a semi join."""
         inner = self.query(query)
         names = list(inner.places)
-        test = _membership_test(query)
+        test = _find_membership_test(query)
         pairs = [(test.this, names[0])] if test is not None and not has_query(test.this) else []
-        has_key = bool(pairs) and family(pairs[0][0]) is not None and family(pairs[0][0]) == family(query.selects[0])
+        has_key = (
+            bool(pairs)
+            and get_type_family(pairs[0][0]) is not None
+            and get_type_family(pairs[0][0]) == get_type_family(query.selects[0])
+        )
         forced_by = "" if may_shuffle and has_key else "as this IN or NOT IN needs all of its rows"
         strategy = self._joiner.choose(inner, names, forced_by=forced_by)
         if not strategy.broadcasts:
@@ -418,7 +436,7 @@ class _Cutter:
             inner = self.writer.end_stage(inner, names, by=names)
         elif not inner.is_constant:
             inner = self.writer.end_stage(inner, names, exchange="broadcast")
-        new = self.writer.build_select(inner, {column(name): name for name in query.named_selects})
+        new = self.writer.build_select(inner, {build_column(name): name for name in query.named_selects})
         if pairs:
             new.meta[MATCHED_SHARE] = estimate_containment(rows, inner, pairs)
             rows = rows.with_operators(*match_operators(rows, inner, strategy))
@@ -445,22 +463,22 @@ class _Cutter:
         """
         if not isinstance(query, exp.Select) or query.args.get("with_") or not query.args.get("from_"):
             raise Unplanned
-        where = conjuncts(_condition(query, "where"))
-        tied = [c for c in where if any(table not in inside for table in tables_of(c))]
+        where = split_conjuncts(_get_condition(query, "where"))
+        tied = [c for c in where if any(table not in inside for table in list_table_aliases(c))]
         rest = [query.args[part] for part in ("group", "having", "order", "qualify") if query.args.get(part)]
         upper = [*tied, *query.selects, *rest]
         origin = [query.args["from_"], *(query.args.get("joins") or [])]
-        if any(has_query(e) for e in upper) or any(t not in inside for e in origin for t in tables_of(e)):
+        if any(has_query(e) for e in upper) or any(t not in inside for e in origin for t in list_table_aliases(e)):
             raise Unplanned
         free = exp.Select(from_=origin[0].copy(), joins=[join.copy() for join in origin[1:]])
         if own := [c.copy() for c in where if c not in tied]:
             free.set("where", exp.Where(this=exp.and_(*own)))
         inner = self._from(free, upper)
-        pairs = equal_pairs(tied, rows.tables, inner.tables)
+        pairs = list_equi_join_keys(tied, rows.tables, inner.tables)
         share = estimate_match_share(rows, inner, pairs, tied)
         outer_keys = [key.copy() for key, _ in find_null_rejecting(pairs, tied)]
         forced_by = "" if pairs else ALL_PAIRS
-        if pairs and stay and not pairs_in_place(rows, pairs):
+        if pairs and stay and not select_aligned_pairs(rows, pairs):
             forced_by = "as an earlier subquery has fixed the distribution of the rows"
         strategy = self._joiner.choose(inner, upper, forced_by=forced_by)
         if not strategy.broadcasts:
@@ -470,7 +488,7 @@ class _Cutter:
             inner = self.writer.end_stage(inner, upper, exchange="broadcast")
         rows = rows.with_operators(*match_operators(rows, inner, strategy))
         # With equalities alone, one result for each key serves all outer rows.
-        if residual_conditions(rows, inner, tied):
+        if select_residual_conditions(rows, inner, tied):
             rows = rows.with_operators(*pair_operators(rows, inner, tied))
         if not inner.is_plain:
             inner = self.writer.nest(inner, inner.find_needed(upper))
@@ -489,7 +507,7 @@ class _Cutter:
 
     def _set_operation(self, query: exp.SetOperation) -> Rows:
         sides = [self.query(query.left), self.query(query.right)]
-        names: list[list[Expr]] = [[column(n) for n in side.named_selects] for side in (query.left, query.right)]
+        names: list[list[Expr]] = [[build_column(n) for n in side.named_selects] for side in (query.left, query.right)]
         is_union, is_distinct = isinstance(query, exp.Union), bool(query.args.get("distinct"))
         spread = UNKNOWN
         if all(rows.spread.single for rows in sides):
@@ -513,9 +531,9 @@ class _Cutter:
         for side, columns in zip(sides, names, strict=True):
             rows = rows.with_operators(*charge_select(side, columns).operators)
             if not is_union:
-                rows = rows.with_operators(Operator("compare", side.row_count()))
+                rows = rows.with_operators(Operator("compare", side.build_row_count()))
         if is_union:
-            statistics = union_statistics(sides, names)
+            statistics = derive_union_statistics(sides, names)
             skew = normalize([replace(entry, share=entry.share * side.count) for side in sides for entry in side.skew])
             rows = replace(rows, statistics=statistics, skew=skew if all(side.skew for side in sides) else ())
         else:
@@ -540,17 +558,17 @@ def _drop_unused(drafts: list[Draft]) -> list[Draft]:
     return [draft for draft in drafts if draft.name in needed]
 
 
-def _condition(select: exp.Select, part: str) -> Expr | None:
-    found = select.args.get(part)
-    return found.this if found else None
+def _get_condition(select: exp.Select, part: str) -> Expr | None:
+    clause = select.args.get(part)
+    return clause.this if clause else None
 
 
-def _number(query: exp.Query, part: str) -> int | None:
-    found = query.args.get(part)
-    return int(found.expression.name) if found else None
+def _read_clause_number(query: exp.Query, part: str) -> int | None:
+    clause = query.args.get(part)
+    return int(clause.expression.name) if clause else None
 
 
-def _kind(join: exp.Join) -> str:
+def _classify_join(join: exp.Join) -> str:
     if join.method or join.kind in ("SEMI", "ANTI"):
         raise Unplanned
     return join.side or "INNER"
@@ -573,20 +591,20 @@ def _collect_aliases(query: exp.Query) -> set[str]:
     return {node.alias_or_name for node in query.find_all(exp.Table, exp.Subquery, exp.Lateral, exp.Values)}
 
 
-def _top_queries(expression: Expr) -> list[exp.Query]:
+def _list_outermost_subqueries(expression: Expr) -> list[exp.Query]:
     """The outermost subqueries, without the parentheses around them."""
-    found: list[exp.Query] = []
+    subqueries: list[exp.Query] = []
     stack = [expression]
     while stack:
         for child in reversed(list(stack.pop().iter_expressions())):
             if isinstance(child, exp.Select | exp.SetOperation):
-                found.append(child)
+                subqueries.append(child)
             else:
                 stack.append(child)
-    return found
+    return subqueries
 
 
-def _membership_test(query: exp.Query) -> exp.In | None:
+def _find_membership_test(query: exp.Query) -> exp.In | None:
     """Return the IN whose list is this subquery, if there is one."""
     node: Expr = query
     while isinstance(node.parent, exp.Subquery):
@@ -597,7 +615,7 @@ def _membership_test(query: exp.Query) -> exp.In | None:
 def _same_kinds(query: exp.SetOperation) -> bool:
     """Return whether both sides' columns have matching type families, so that equal rows hash equally."""
     pairs = zip(query.left.selects, query.right.selects, strict=True)
-    return all(family(left) is not None and family(left) == family(two) for left, two in pairs)
+    return all(get_type_family(left) is not None and get_type_family(left) == get_type_family(two) for left, two in pairs)
 
 
 def _strip_parentheses(expression: Expr) -> Expr:

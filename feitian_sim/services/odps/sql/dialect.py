@@ -54,7 +54,7 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
 }
 
 
-def arity_error(name: str, count: int) -> str | None:
+def describe_arity_error(name: str, count: int) -> str | None:
     """Why a supported function cannot be called with ``count`` arguments; None if it can."""
     low, high = ARITY[name]
     if name in ("MAP", "NAMED_STRUCT") and count % 2:
@@ -72,7 +72,7 @@ def _wrap_builder(name: str) -> Callable[..., Any]:
     """
 
     def build(arguments: list[Any], **options: Any) -> Any:
-        if arity_error(name, len(arguments)):
+        if describe_arity_error(name, len(arguments)):
             return exp.Anonymous(this=name, expressions=arguments)
         return _BUILDERS[name](arguments, **options)
 

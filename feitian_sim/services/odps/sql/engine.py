@@ -13,9 +13,9 @@ import pyarrow.compute as pc
 
 from feitian_sim.kernel.sql_connection import MEMORY_BYTES, CachedQueries, open_sql_connection
 from feitian_sim.services.odps.sql.catalogue import Column
-from feitian_sim.services.odps.sql.errors import RUNTIME, SEMANTIC, SqlError, internal_error
+from feitian_sim.services.odps.sql.errors import RUNTIME, SEMANTIC, SqlError, build_internal_error
 from feitian_sim.services.odps.sql.functions import MACROS
-from feitian_sim.services.odps.sql.types import for_engine, from_engine
+from feitian_sim.services.odps.sql.types import format_engine_type, from_engine
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 @cache
-def _connection() -> Any:
+def _ensure_connection() -> Any:
     """Return the shared DuckDB connection, with macros for the functions missing from DuckDB."""
     connection = open_sql_connection()
     for macro in MACROS:
@@ -40,16 +40,16 @@ def run_stage(sql: str, relations: Mapping[str, pa.Table]) -> pa.Table:
     Raises:
         SqlError: the engine rejects the text, or fails on the data.
     """
-    connection = _connection()
+    connection = _ensure_connection()
     for name, table in relations.items():
         connection.register(name, table)
     try:
         rows = _collect(connection.sql(sql).to_arrow_reader())
     except (duckdb.Error, pa.ArrowException, OSError) as error:
         # An error in a later batch of rows arrives through Arrow.
-        raise _engine_error(error, RUNTIME) from None
+        raise _translate_engine_error(error, RUNTIME) from None
     finally:
-        for name in relations if connection is _connection() else ():
+        for name in relations if connection is _ensure_connection() else ():
             connection.unregister(name)
     _check_dates(rows)
     return rows
@@ -74,11 +74,11 @@ def _collect(reader: pa.RecordBatchReader) -> pa.Table:
         return pa.Table.from_batches(batches, reader.schema)
 
 
-def _engine_error(error: Exception, code: str) -> SqlError:
+def _translate_engine_error(error: Exception, code: str) -> SqlError:
     if isinstance(error, duckdb.InternalException | duckdb.FatalException):
         # The engine may have invalidated its database, which later statements need.
-        _connection.cache_clear()
-        return internal_error(error)
+        _ensure_connection.cache_clear()
+        return build_internal_error(error)
     return SqlError(str(error).partition("\n")[0], code=code)
 
 
@@ -98,7 +98,7 @@ def _quote(name: str) -> str:
     return '"' + name.replace('"', '""') + '"'
 
 
-def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple[Column, ...]:
+def infer_output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple[Column, ...]:
     """The columns that a SQL text returns over relations with these columns, found without running it.
 
     Raises:
@@ -106,18 +106,18 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
     """
     known = []
     for name, columns in relations.items():
-        values = ", ".join(f"CAST(NULL AS {for_engine(c.type)}) AS {_quote(c.name)}" for c in columns)
+        values = ", ".join(f"CAST(NULL AS {format_engine_type(c.type)}) AS {_quote(c.name)}" for c in columns)
         known.append(f"{_quote(name)} AS (SELECT {values})")
-    return _columns_of(f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql)
+    return _infer_columns(f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql)
 
 
 @lru_cache(maxsize=1024)
-def _columns_of(text: str) -> tuple[Column, ...]:
+def _infer_columns(text: str) -> tuple[Column, ...]:
     try:
-        answer = _connection().sql(text)
+        answer = _ensure_connection().sql(text)
         return tuple(Column(n, from_engine(str(kind))) for n, kind in zip(answer.columns, answer.types, strict=True))
     except duckdb.Error as error:
-        raise _engine_error(error, SEMANTIC) from None
+        raise _translate_engine_error(error, SEMANTIC) from None
 
 
 def filter_partitions(
@@ -127,7 +127,7 @@ def filter_partitions(
     if not partitions:
         return ()
     values = {c.name: pa.array([spec[n][1] for spec in partitions]) for n, c in enumerate(columns)}
-    casts = ", ".join(f'CAST("{c.name}" AS {for_engine(c.type)}) AS "{c.name}"' for c in columns)
+    casts = ", ".join(f'CAST("{c.name}" AS {format_engine_type(c.type)}) AS "{c.name}"' for c in columns)
     where = " AND ".join(f"({condition.sql(dialect='duckdb')})" for condition in conditions)
     sql = f'SELECT "#" FROM (SELECT "#", {casts} FROM given) AS "{alias}" WHERE {where} ORDER BY 1'
     found = run_stage_cached(sql, {"given": pa.table({"#": range(len(partitions)), **values})})
@@ -135,7 +135,7 @@ def filter_partitions(
 
 
 @cache
-def constant_number(sql: str) -> float | None:
+def evaluate_constant_sql(sql: str) -> float | None:
     """Evaluate a constant expression to a number (days since 1970 for a date); return None for other types."""
     try:
         value = run_stage(f"SELECT {sql}", {}).column(0)

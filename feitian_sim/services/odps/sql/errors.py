@@ -29,7 +29,7 @@ class SqlError(Exception):
         super().__init__(f"line {line}, column {column}: {message}" if line else message)
 
 
-def rejection_reason(message: str, node: Expr | None = None, code: str = SEMANTIC) -> SqlError:
+def build_error_at_node(message: str, node: Expr | None = None, code: str = SEMANTIC) -> SqlError:
     """Build an SqlError positioned at a node of a parsed statement."""
     for part in node.walk() if node is not None else ():
         if line := part.meta.get("line"):
@@ -38,12 +38,12 @@ def rejection_reason(message: str, node: Expr | None = None, code: str = SEMANTI
     return SqlError(message, code=code)
 
 
-def error_at(message: str, token: Token, code: str = SEMANTIC) -> SqlError:
+def build_error_at_token(message: str, token: Token, code: str = SEMANTIC) -> SqlError:
     """Build an SqlError positioned at the start of a token."""
     return SqlError(message, token.line, max(1, token.col - (token.end - token.start)), code)
 
 
-def internal_error(error: Exception) -> SqlError:
+def build_internal_error(error: Exception) -> SqlError:
     """Wrap an unexpected exception in an SqlError that fails one statement and reports a simulator defect."""
     message = f"internal error of the simulator, please report it with this statement: {type(error).__name__}: {error}"
     return SqlError(message.partition("\n")[0], code=INTERNAL)

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
-from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
-from feitian_sim.services.odps.sql.skew import NULL, GroupSize, KeyClasses, aggregate_classes, key_classes
+from feitian_sim.services.odps.sql.conditions import list_equi_join_keys, list_table_aliases, within
+from feitian_sim.services.odps.sql.skew import NULL, GroupSize, KeyClasses, aggregate_classes, compute_key_classes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -53,22 +53,24 @@ _DATE_PARTS = {"quarter": 4.0, "month": 12.0, "day": 31.0, "dayofweek": 7.0, "ho
 _COMPARISONS = (exp.EQ, exp.NEQ, exp.LT, exp.LTE, exp.GT, exp.GTE, exp.Like, exp.In, exp.Between)
 
 
-def width_bytes(kind: str) -> float:
+def estimate_width_bytes(kind: str) -> float:
     """Return the default size in bytes of a value of the given MaxCompute type."""
     return WIDTHS.get(kind.partition("(")[0], TEXT_BYTES)
 
 
-def row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
+def estimate_row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
     """Return the estimated size in bytes of a row of these expressions; an unknown width counts as 8 bytes."""
-    return plain_sum(statistics.get(name, NOTHING).width_bytes or 8.0 for name in names)
+    return sum_sequentially(statistics.get(name, NOTHING).width_bytes or 8.0 for name in names)
 
 
-def selectivity(condition: Expr, statistics: Statistics) -> float:
+def estimate_selectivity(condition: Expr, statistics: Statistics) -> float:
     """The share of rows for which the condition holds."""
-    return _estimate_non_null_share(_operands(condition), statistics) * _selectivity_of_values(condition, statistics)
+    return _estimate_non_null_share(_list_operands(condition), statistics) * _estimate_value_selectivity(
+        condition, statistics
+    )
 
 
-def _operands(condition: Expr) -> list[Expr]:
+def _list_operands(condition: Expr) -> list[Expr]:
     """Return a comparison's operands, any NULL in which filters the row out; empty for other conditions."""
     if isinstance(condition, exp.Not):
         condition = condition.this.unnest()
@@ -79,23 +81,30 @@ def _operands(condition: Expr) -> list[Expr]:
 
 def _estimate_non_null_share(expressions: Iterable[Expr], statistics: Statistics) -> float:
     """The share of rows in which none of the expressions is NULL."""
-    return prod((1 - statistics_of(expression, statistics).null_ratio for expression in expressions), start=1.0)
+    return prod(
+        (1 - derive_expression_statistics(expression, statistics).null_ratio for expression in expressions), start=1.0
+    )
 
 
-def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
-    """Return a condition's selectivity among the rows in which its :func:`_operands` are not NULL."""
+def _estimate_value_selectivity(condition: Expr, statistics: Statistics) -> float:
+    """Return a condition's selectivity among the rows in which its :func:`_list_operands` are not NULL."""
     match condition:
         case exp.Paren():
-            return selectivity(condition.this, statistics)
+            return estimate_selectivity(condition.this, statistics)
         case exp.Boolean():
             return float(condition.this)
         case exp.And():
-            return selectivity(condition.this, statistics) * selectivity(condition.expression, statistics)
+            return estimate_selectivity(condition.this, statistics) * estimate_selectivity(
+                condition.expression, statistics
+            )
         case exp.Or():
-            first, two = selectivity(condition.this, statistics), selectivity(condition.expression, statistics)
+            first, two = (
+                estimate_selectivity(condition.this, statistics),
+                estimate_selectivity(condition.expression, statistics),
+            )
             return first + two - first * two
         case exp.Not():
-            return 1 - _selectivity_of_values(condition.this.unnest(), statistics)
+            return 1 - _estimate_value_selectivity(condition.this.unnest(), statistics)
         case exp.EQ() | exp.NEQ():
             sides = (condition.this, condition.expression)
             equal = 1 / max(
@@ -114,7 +123,7 @@ def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
             default = BETWEEN if isinstance(condition, exp.Between) else RANGE
             return default if share is None else share
         case exp.Is():
-            return statistics_of(condition.this, statistics).null_ratio
+            return derive_expression_statistics(condition.this, statistics).null_ratio
     return RANGE
 
 
@@ -131,7 +140,7 @@ def _apply_range(condition: Expr, statistics: dict[Expr, ColumnStatistics]) -> f
     for small, large in inequalities:
         for column, constant in ((small, large), (large, small)):
             known = statistics.get(column, NOTHING)
-            if known.low is not None and known.high is not None and (bound := number_of(constant)) is not None:
+            if known.low is not None and known.high is not None and (bound := evaluate_constant(constant)) is not None:
                 share, statistics[column] = _restrict(known, bound, is_upper=column is small, is_strict=is_strict)
                 shares.append(share)
     return prod(shares) if shares else None
@@ -167,10 +176,10 @@ def narrow_statistics(condition: Expr, statistics: Statistics) -> dict[Expr, Col
     For example, a column that is compared with a constant has fewer distinct values afterwards.
     """
     changed = dict(statistics)
-    for operand in _operands(condition):
+    for operand in _list_operands(condition):
         if operand in statistics:
             changed[operand] = replace(statistics[operand], null_ratio=0.0)
-    if (tested := _null_test(condition)) is not None and tested.this in statistics:
+    if (tested := _find_null_test(condition)) is not None and tested.this in statistics:
         changed[tested.this] = replace(statistics[tested.this], null_ratio=0.0 if isinstance(condition, exp.Not) else 1.0)
     match condition:
         case exp.In() if condition.expressions and condition.this in statistics:
@@ -190,24 +199,24 @@ def narrow_statistics(condition: Expr, statistics: Statistics) -> dict[Expr, Col
 
 
 @lru_cache(maxsize=1000)
-def number_of(constant: Expr) -> float | None:
+def evaluate_constant(constant: Expr) -> float | None:
     """Evaluate a constant to a number (days since 1970 for a date); return None for other expressions."""
     if isinstance(constant, exp.Literal) and (not constant.is_string or constant.name.isdecimal()):
         return float(constant.name)
     if constant.find(exp.Column, exp.Query) or constant.find(exp.Literal) is None:
         return None
-    from feitian_sim.services.odps.sql.engine import constant_number
+    from feitian_sim.services.odps.sql.engine import evaluate_constant_sql
 
-    return constant_number(constant.sql(dialect="duckdb"))
+    return evaluate_constant_sql(constant.sql(dialect="duckdb"))
 
 
-def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
+def derive_expression_statistics(expression: Expr, statistics: Statistics) -> ColumnStatistics:
     """The statistics of an expression, derived from those of its columns; `NOTHING` if they cannot be derived."""
     if expression in statistics:
         return statistics[expression]
     match expression:
         case exp.Paren():
-            return statistics_of(expression.this, statistics)
+            return derive_expression_statistics(expression.this, statistics)
         case exp.Null():
             return ColumnStatistics(distinct=1.0, null_ratio=1.0)
         case _ if not expression.find(*_VARIABLE):
@@ -217,7 +226,7 @@ def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
         case exp.Coalesce():
             parts, remaining = [], 1.0
             for argument in (expression.this, *expression.expressions):
-                known = statistics_of(argument, statistics)
+                known = derive_expression_statistics(argument, statistics)
                 parts.append((remaining * (1 - known.null_ratio), replace(known, null_ratio=0.0)))
                 remaining *= known.null_ratio
             return _mix_statistics([*parts, (remaining, ColumnStatistics(null_ratio=1.0))])
@@ -226,24 +235,26 @@ def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
         case exp.Is():
             return ColumnStatistics(distinct=2.0)
     # Any other function is NULL if an argument is, and has at most one value for each combination of arguments.
-    arguments = [statistics_of(part, statistics) for part in expression.iter_expressions() if part.find(*_VARIABLE)]
+    arguments = [
+        derive_expression_statistics(part, statistics) for part in expression.iter_expressions() if part.find(*_VARIABLE)
+    ]
     values = prod(inf if known.distinct is None else known.distinct for known in arguments)
-    limit = _max_results(expression, statistics)
+    limit = _bound_distinct_results(expression, statistics)
     return ColumnStatistics(
-        distinct=_finite(min(values, limit)),
+        distinct=_normalize_distinct_count(min(values, limit)),
         null_ratio=1 - prod(1 - known.null_ratio for known in arguments),
         groups=tuple((share, min(keys, limit)) for share, keys in arguments[0].groups) if len(arguments) == 1 else (),
     )
 
 
-def _max_results(function: Expr, statistics: Statistics) -> float:
+def _bound_distinct_results(function: Expr, statistics: Statistics) -> float:
     """Return an upper bound on a function's distinct results, or infinity if no small bound is known."""
     if isinstance(function, exp.Predicate):
         return 2.0
     name = (function.name if isinstance(function, exp.Anonymous | exp.Extract) else function.key).lower()
     if name in ("mod", "pmod"):
         *_, divisor = function.iter_expressions()
-        return inf if divisor.find(*_VARIABLE) else abs(number_of(divisor) or inf)
+        return inf if divisor.find(*_VARIABLE) else abs(evaluate_constant(divisor) or inf)
     if name == "year" and (date := function.find(exp.Column)) is not None:
         known = statistics.get(date, NOTHING)
         if known.low is not None and known.high is not None:
@@ -259,19 +270,24 @@ def _estimate_conditional(expression: exp.Case | exp.If, statistics: Statistics)
     is_case = isinstance(expression, exp.Case)
     branches = expression.args["ifs"] if is_case else [expression]
     default = expression.args.get("default" if is_case else "false") or exp.null()
-    if len(branches) == 1 and (tested := _null_test(branches[0].this)) is not None:
+    if len(branches) == 1 and (tested := _find_null_test(branches[0].this)) is not None:
         condition = branches[0].this.unnest()
-        share = selectivity(condition, statistics)
+        share = estimate_selectivity(condition, statistics)
         opposite = tested if isinstance(condition, exp.Not) else exp.Not(this=tested.copy())
-        then = statistics_of(branches[0].args["true"], narrow_statistics(condition, statistics))
+        then = derive_expression_statistics(branches[0].args["true"], narrow_statistics(condition, statistics))
         return _mix_statistics(
-            [(share, then), (1 - share, statistics_of(default, narrow_statistics(opposite, statistics)))]
+            [(share, then), (1 - share, derive_expression_statistics(default, narrow_statistics(opposite, statistics)))]
         )
-    values = [statistics_of(value, statistics).distinct for value in (*(b.args["true"] for b in branches), default)]
-    return ColumnStatistics(distinct=_finite(plain_sum(inf if count is None else count for count in values)))
+    values = [
+        derive_expression_statistics(value, statistics).distinct
+        for value in (*(b.args["true"] for b in branches), default)
+    ]
+    return ColumnStatistics(
+        distinct=_normalize_distinct_count(sum_sequentially(inf if count is None else count for count in values))
+    )
 
 
-def _null_test(condition: Expr) -> exp.Is | None:
+def _find_null_test(condition: Expr) -> exp.Is | None:
     """Return the `x IS NULL` node if the condition is such a test or its negation; otherwise None."""
     condition = condition.unnest()
     inner = condition.this.unnest() if isinstance(condition, exp.Not) else condition
@@ -286,33 +302,35 @@ def _mix_statistics(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnSt
         for share, keys in known.groups or ((1.0, known.distinct or inf),)
     ]
     groups = [group for group in groups if group[0] > 0]
-    total = plain_sum(share for share, _ in groups)
+    total = sum_sequentially(share for share, _ in groups)
     return ColumnStatistics(
-        distinct=_finite(plain_sum(keys for _, keys in groups)),
+        distinct=_normalize_distinct_count(sum_sequentially(keys for _, keys in groups)),
         width_bytes=max((known.width_bytes for _, known in parts if known.width_bytes is not None), default=None),
-        null_ratio=plain_sum(weight * known.null_ratio for weight, known in parts),
+        null_ratio=sum_sequentially(weight * known.null_ratio for weight, known in parts),
         groups=tuple((share / total, keys) for share, keys in groups) if len(groups) > 1 else (),
     )
 
 
-def _finite(count: float) -> float | None:
+def _normalize_distinct_count(count: float) -> float | None:
     return max(1.0, count) if count < inf else None
 
 
 def derive_statistics(expressions: Iterable[Expr], statistics: Statistics) -> dict[Expr, ColumnStatistics]:
     """Return the statistics of each expression, omitting expressions for which none can be derived."""
     return {
-        expression: known for expression in expressions if (known := statistics_of(expression, statistics)) != NOTHING
+        expression: known
+        for expression in expressions
+        if (known := derive_expression_statistics(expression, statistics)) != NOTHING
     }
 
 
-def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> dict[Expr, ColumnStatistics]:
+def derive_union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> dict[Expr, ColumnStatistics]:
     """Return the column statistics of a UNION ALL, keyed by the column names of its first side.
 
     Sides with the same number of distinct values are assumed to contain the same values.
     """
-    total = plain_sum(max(1.0, side.count) for side in sides)
-    found = {}
+    total = sum_sequentially(max(1.0, side.count) for side in sides)
+    statistics_by_column = {}
     for columns in zip(*names, strict=True):
         parts = [
             (max(1.0, side.count) / total, side.statistics.get(c, NOTHING))
@@ -322,14 +340,16 @@ def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> 
         if all((known.distinct, known.groups) == (first.distinct, first.groups) for _, known in parts):
             mixed = replace(mixed, distinct=first.distinct, groups=first.groups)
         if all(known.width_bytes for _, known in parts):
-            mixed = replace(mixed, width_bytes=plain_sum(weight * (known.width_bytes or 0.0) for weight, known in parts))
-        found[columns[0]] = mixed
-    return found
+            mixed = replace(
+                mixed, width_bytes=sum_sequentially(weight * (known.width_bytes or 0.0) for weight, known in parts)
+            )
+        statistics_by_column[columns[0]] = mixed
+    return statistics_by_column
 
 
 def estimate_distinct(expression: Expr, statistics: Statistics, default: float) -> float:
     """Estimate an expression's number of distinct values (at least 1), using ``default`` if unknown."""
-    found = statistics_of(expression, statistics).distinct
+    found = derive_expression_statistics(expression, statistics).distinct
     return max(1.0, default if found is None else found)
 
 
@@ -339,20 +359,20 @@ def find_null_rejecting(pairs: Pairs, on: list[Expr]) -> Pairs:
     return [pair for pair in pairs if pair[0] not in safe]
 
 
-def _key_count(rows: Rows, key: Expr) -> float:
+def _estimate_key_count(rows: Rows, key: Expr) -> float:
     return max(1.0, min(rows.count, estimate_distinct(key, rows.statistics, rows.count)))
 
 
 def _match_probability(left: Rows, right: Rows, left_key: Expr, right_key: Expr) -> float:
     """Return the chance that two keys other than NULL are equal. Both sides' most common values count as the same."""
-    left_groups = statistics_of(left_key, left.statistics).groups
-    right_groups = statistics_of(right_key, right.statistics).groups
+    left_groups = derive_expression_statistics(left_key, left.statistics).groups
+    right_groups = derive_expression_statistics(right_key, right.statistics).groups
     common = [
         (own[0], other[0]) for own, other in zip(left_groups, right_groups, strict=False) if own[1] == other[1] == 1
     ]
-    rest = (1 - plain_sum(own for own, _ in common)) * (1 - plain_sum(other for _, other in common))
-    other_keys = max(_key_count(left, left_key), _key_count(right, right_key)) - len(common)
-    return plain_sum(own * other for own, other in common) + rest / max(1.0, other_keys)
+    rest = (1 - sum_sequentially(own for own, _ in common)) * (1 - sum_sequentially(other for _, other in common))
+    other_keys = max(_estimate_key_count(left, left_key), _estimate_key_count(right, right_key)) - len(common)
+    return sum_sequentially(own * other for own, other in common) + rest / max(1.0, other_keys)
 
 
 def pair_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
@@ -362,25 +382,28 @@ def pair_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
     return count * _estimate_non_null_share(keys, {**left.statistics, **right.statistics})
 
 
-def residual_conditions(left: Rows, right: Rows, on: list[Expr]) -> list[Expr]:
+def select_residual_conditions(left: Rows, right: Rows, on: list[Expr]) -> list[Expr]:
     """Return the conditions of a join other than equalities of keys."""
-    return [condition for condition in on if not equal_pairs([condition], left.tables, right.tables)]
+    return [condition for condition in on if not list_equi_join_keys([condition], left.tables, right.tables)]
 
 
-def _inner_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
+def _estimate_inner_join_rows(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
     statistics = {**left.statistics, **right.statistics}
-    kept = prod(selectivity(condition, statistics) for condition in residual_conditions(left, right, on))
+    kept = prod(estimate_selectivity(condition, statistics) for condition in select_residual_conditions(left, right, on))
     return pair_count(left, right, pairs, on) * kept
 
 
 def estimate_containment(rows: Rows, other: Rows, pairs: Pairs) -> float:
     """Estimate the share of the keys of ``rows`` that ``other`` has too. The smaller set lies within the larger one."""
-    return prod(min(1.0, _key_count(other, other_key) / _key_count(rows, own_key)) for own_key, other_key in pairs)
+    return prod(
+        min(1.0, _estimate_key_count(other, other_key) / _estimate_key_count(rows, own_key))
+        for own_key, other_key in pairs
+    )
 
 
 def estimate_match_share(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr]) -> float:
     """Estimate the share of ``rows`` that have a match in ``other``."""
-    unmatched = _count_unmatched(rows, other, pairs, on, _inner_count(rows, other, pairs, on))
+    unmatched = _count_unmatched(rows, other, pairs, on, _estimate_inner_join_rows(rows, other, pairs, on))
     return 1 - unmatched / rows.count if rows.count else 0.0
 
 
@@ -394,7 +417,7 @@ def _count_unmatched(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inne
 
 def _join_counts(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> tuple[float, float, float]:
     """Estimate a join's numbers of matched rows, unmatched left rows and unmatched right rows."""
-    inner = _inner_count(left, right, pairs, on)
+    inner = _estimate_inner_join_rows(left, right, pairs, on)
     left_only = _count_unmatched(left, right, pairs, on, inner) if kind != "INNER" else 0.0
     return inner, left_only, _count_unmatched(right, left, pairs, on, inner) if kind == "FULL" else 0.0
 
@@ -405,7 +428,7 @@ def join_count(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr])
     For each key, the product of both row counts is divided by the larger number of distinct keys. NULL keys never match.
     Other conditions in `on` apply their selectivity.
     """
-    return plain_sum(_join_counts(left, right, kind, pairs, on))
+    return sum_sequentially(_join_counts(left, right, kind, pairs, on))
 
 
 def estimate_join_statistics(
@@ -430,7 +453,7 @@ def estimate_join_statistics(
 
 def _estimate_key_classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyClasses:
     """Estimate the rows' distribution over ``keys``, as classes of equally frequent key values."""
-    classes = key_classes([statistics_of(key, rows.statistics) for key in keys], default_distinct)
+    classes = compute_key_classes([derive_expression_statistics(key, rows.statistics) for key in keys], default_distinct)
     return tuple(replace(entry, keys=min(entry.keys, entry.share * max(1.0, rows.count))) for entry in classes)
 
 
@@ -441,13 +464,13 @@ def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
     """Estimate the number of GROUP BY groups: distinct key combinations (with NULL), capped at the row count."""
-    return max(1.0, plain_sum(size.group_count for size in group_sizes(rows, keys)))
+    return max(1.0, sum_sequentially(size.group_count for size in group_sizes(rows, keys)))
 
 
 def group_sizes(rows: Rows, keys: Sequence[Expr]) -> tuple[GroupSize, ...]:
     """Estimate the groups and their input rows for each class of keys. A row that a join repeats counts once."""
     classes = _estimate_key_classes(rows, keys, max(1.0, rows.count * EQUAL))
-    fanout = min((rows.fanout.get(alias, 1.0) for key in keys for alias in tables_of(key)), default=1.0)
+    fanout = min((rows.fanout.get(alias, 1.0) for key in keys for alias in list_table_aliases(key)), default=1.0)
     return tuple(GroupSize(group_count=entry.keys, row_count=entry.share * rows.count / fanout) for entry in classes)
 
 
@@ -459,12 +482,12 @@ def estimate_group_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, Co
     classes = aggregate_classes(shuffle_skew(rows, keys), max(1.0, rows.count))
     found = dict(rows.statistics)
     for position, key in enumerate(keys):
-        known = statistics_of(key, rows.statistics)
+        known = derive_expression_statistics(key, rows.statistics)
         null_ratio, *shares = (
-            plain_sum(entry.share for entry in classes if entry.origin[position] == index)
+            sum_sequentially(entry.share for entry in classes if entry.origin[position] == index)
             for index in (NULL, *range(len(known.groups)))
         )
-        total = plain_sum(shares)
+        total = sum_sequentially(shares)
         groups = tuple((share / total, count) for share, (_, count) in zip(shares, known.groups, strict=True) if total)
         found[key] = replace(known, null_ratio=min(1.0, null_ratio), groups=groups)
     return found

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 from sqlglot import exp
 
-from feitian_sim.services.odps.sql.conditions import family
-from feitian_sim.services.odps.sql.errors import rejection_reason
+from feitian_sim.services.odps.sql.conditions import get_type_family
+from feitian_sim.services.odps.sql.errors import build_error_at_node
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -87,7 +87,9 @@ def _rewrite_node(node: Expr) -> Expr:
         if isinstance(node, kinds):
             return change(node)
     if isinstance(node, RANDOM):
-        raise rejection_reason(f"{node.sql_name().lower()}() is not allowed: a run must give the same answer again", node)
+        raise build_error_at_node(
+            f"{node.sql_name().lower()}() is not allowed: a run must give the same answer again", node
+        )
     if isinstance(node, NOW) or (isinstance(node, exp.Anonymous) and node.name.upper() == "GETDATE"):
         return _rewrite_now(node)
     if isinstance(node, exp.Anonymous) and (named := BY_NAME.get(node.name.upper())):
@@ -149,7 +151,7 @@ def _rewrite_like(node: exp.Like) -> Expr:
 
 def _cast_to_text(node: Any) -> Expr:
     """Cast a string function's argument to a string if it is a number or a date."""
-    if family(node.this) in ("number", "time"):
+    if get_type_family(node.this) in ("number", "time"):
         node.set("this", _as(exp.DType.TEXT, node.this))
     return _rewrite_substring(node) if isinstance(node, exp.Substring) else node
 
@@ -184,7 +186,7 @@ def _rewrite_sum(node: Expr) -> Expr:
         inner = inner.this
     if not isinstance(inner, exp.Sum) or (isinstance(node.parent, exp.Filter | exp.Window) and node.parent.this is node):
         return node
-    if family(inner.this) == "text":
+    if get_type_family(inner.this) == "text":
         inner.set("this", _as(exp.DType.DOUBLE, inner.this))
     value = inner.this.this if isinstance(inner.this, exp.Distinct) else inner.this
     value = inner.this.expressions[0] if isinstance(inner.this, exp.Distinct) else value
@@ -196,7 +198,7 @@ def _rewrite_sum(node: Expr) -> Expr:
 
 
 def _rewrite_average(node: exp.Avg) -> Expr:
-    if family(node.this) == "text":
+    if get_type_family(node.this) == "text":
         node.set("this", _as(exp.DType.DOUBLE, node.this))
     return node
 
@@ -205,11 +207,11 @@ def _cast_operands(node: Any) -> Expr:
     """Cast a string operand implicitly: to DOUBLE when used with a number, or to a date when compared with one."""
     first, two = node.this, node.expression
     for mine, other, name in ((first, two, "this"), (two, first, "expression")):
-        if family(mine) != "text":
+        if get_type_family(mine) != "text":
             continue
-        if family(other) == "number" or (isinstance(node, COMPUTED) and family(other) == "text"):
+        if get_type_family(other) == "number" or (isinstance(node, COMPUTED) and get_type_family(other) == "text"):
             node.set(name, _as(exp.DType.DOUBLE, mine))
-        elif family(other) == "time" and isinstance(node, COMPARED) and not isinstance(mine, exp.Literal):
+        elif get_type_family(other) == "time" and isinstance(node, COMPARED) and not isinstance(mine, exp.Literal):
             node.set(name, _as(other.type.this, mine))
     if isinstance(node, exp.Add | exp.Sub):
         return _rewrite_date_shift(node)
@@ -232,20 +234,22 @@ def _rewrite_date_shift(node: Expr) -> Expr:
 
 def _rewrite_in(node: exp.In) -> Expr:
     """Add the same implicit string-to-number casts to x IN (…) as to `=`."""
-    kinds = {family(e) for e in node.expressions}
-    if family(node.this) == "text" and "number" in kinds:
+    kinds = {get_type_family(e) for e in node.expressions}
+    if get_type_family(node.this) == "text" and "number" in kinds:
         node.set("this", _as(exp.DType.DOUBLE, node.this))
-    if family(node.this) == "number" and "text" in kinds:
-        node.set("expressions", [_as(exp.DType.DOUBLE, e) if family(e) == "text" else e for e in node.expressions])
+    if get_type_family(node.this) == "number" and "text" in kinds:
+        node.set(
+            "expressions", [_as(exp.DType.DOUBLE, e) if get_type_family(e) == "text" else e for e in node.expressions]
+        )
     return node
 
 
 def _rewrite_between(node: exp.Between) -> Expr:
     low, high = node.args["low"], node.args["high"]
-    if family(node.this) == "text" and "number" in (family(low), family(high)):
+    if get_type_family(node.this) == "text" and "number" in (get_type_family(low), get_type_family(high)):
         node.set("this", _as(exp.DType.DOUBLE, node.this))
-    if family(node.this) == "text" and "time" in (family(low), family(high)):
-        node.set("this", _as((low if family(low) == "time" else high).type.this, node.this))
+    if get_type_family(node.this) == "text" and "time" in (get_type_family(low), get_type_family(high)):
+        node.set("this", _as((low if get_type_family(low) == "time" else high).type.this, node.this))
     return node
 
 
@@ -267,7 +271,7 @@ def _set(node: exp.ArrayUniqueAgg | exp.ArrayAgg) -> Expr:
 
 def _rewrite_wm_concat(node: Expr, by: Expr, value: Expr) -> Expr:
     """Translate WM_CONCAT(separator, text) into a concatenation of the strings in sorted order."""
-    text = value if family(value) == "text" else _as(exp.DType.TEXT, value)
+    text = value if get_type_family(value) == "text" else _as(exp.DType.TEXT, value)
     inner = text.expressions[0] if isinstance(text, exp.Distinct) else text
     ordered = exp.Order(this=text.copy(), expressions=[exp.Ordered(this=inner.copy())])
     return exp.GroupConcat(this=ordered, separator=by.copy())
@@ -276,12 +280,12 @@ def _rewrite_wm_concat(node: Expr, by: Expr, value: Expr) -> Expr:
 def _parse_date_part(node: Expr) -> str:
     part = PARTS.get(node.name.lower()) if isinstance(node, exp.Literal) else None
     if part is None:
-        raise rejection_reason(f"{node.sql()} is no part of a date; known are {', '.join(sorted(PARTS))}", node)
+        raise build_error_at_node(f"{node.sql()} is no part of a date; known are {', '.join(sorted(PARTS))}", node)
     return part
 
 
 def _cast_to_time(node: Expr) -> Expr:
-    return node if family(node) == "time" else _as(exp.DType.DATETIME, node)
+    return node if get_type_family(node) == "time" else _as(exp.DType.DATETIME, node)
 
 
 def _rewrite_dateadd(node: Expr, date: Expr, number: Expr, unit: Expr | None = None) -> Expr:
@@ -314,7 +318,7 @@ def _rewrite_datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
 def _format(node: Expr) -> Expr:
     """Translate a MaxCompute date format string into DuckDB's format."""
     if not isinstance(node, exp.Literal):
-        raise rejection_reason("the format of a date must be a constant text", node)
+        raise build_error_at_node("the format of a date must be a constant text", node)
     text, left = "", node.name
     while left:
         for mine, other in FORMATS:
@@ -344,14 +348,14 @@ def _make_call_rewriter(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callab
 
 def _cast_time_argument(node: Any) -> Expr:
     """Cast a string argument to DATETIME, as in HOUR('2024-01-01 10:00:00')."""
-    if family(node.this) == "text":
+    if get_type_family(node.this) == "text":
         node.set("this", _as(exp.DType.DATETIME, node.this))
     return node  # type: ignore[no-any-return]
 
 
 def _rewrite_unix_time(node: exp.StrToUnix) -> Expr:
     """Rewrite UNIX_TIMESTAMP of a string or a time to return whole seconds since 1970."""
-    return _as(exp.DType.BIGINT, call("EPOCH", node.this) if family(node.this) == "time" else node)
+    return _as(exp.DType.BIGINT, call("EPOCH", node.this) if get_type_family(node.this) == "time" else node)
 
 
 def _rewrite_lateral(node: exp.Lateral) -> Expr:
@@ -370,7 +374,7 @@ def _rewrite_lateral(node: exp.Lateral) -> Expr:
     else:
         values = [call("UNNEST", source)]
     if len(values) != len(names):
-        raise rejection_reason(f"the view has {len(values)} columns, {len(names)} are named", node)
+        raise build_error_at_node(f"the view has {len(values)} columns, {len(names)} are named", node)
     select = exp.select(*(exp.alias_(v, n, quoted=True) for v, n in zip(values, names, strict=True)))
     alias = exp.TableAlias(this=exp.to_identifier(node.alias, quoted=True), columns=node.args["alias"].columns)
     return exp.Lateral(this=exp.Subquery(this=select), outer=node.args.get("outer"), alias=alias)

@@ -63,7 +63,7 @@ def plan_group_by(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggrega
 
 def _charge_groups(groups: Rows) -> Rows:
     """Return the result of a grouping with the work of creating each group."""
-    return groups.with_operators(Operator("hash_insert", groups.row_count()))
+    return groups.with_operators(Operator("hash_insert", groups.build_row_count()))
 
 
 def _estimate_aggregation(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
@@ -104,9 +104,9 @@ def plan_distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
     return _charge_groups(writer.nest(rows, outputs, SelectClauses(distinct=True)))
 
 
-def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:
+def list_aggregates(expressions: Iterable[Expr]) -> list[Expr]:
     """Return the unique aggregates in the expressions, in order, excluding subqueries and window functions."""
-    found: dict[Expr, None] = {}
+    aggregates: dict[Expr, None] = {}
     stack = list(expressions)[::-1]
     while stack:
         node = stack.pop()
@@ -119,10 +119,10 @@ def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:
             rest = [part for part in node.iter_expressions() if part is not node.this]
             stack.extend(reversed([*function.iter_expressions(), *rest]))
         elif is_aggregate(node):
-            found.setdefault(node)
+            aggregates.setdefault(node)
         else:
             stack.extend(reversed(list(node.iter_expressions())))
-    return list(found)
+    return list(aggregates)
 
 
 def is_aggregate(node: Expr) -> bool:

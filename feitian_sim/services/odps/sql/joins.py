@@ -10,17 +10,17 @@ from typing import TYPE_CHECKING
 from sqlglot import exp
 
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
+from feitian_sim.services.odps.sql.conditions import list_equi_join_keys, list_table_aliases, within
 from feitian_sim.services.odps.sql.estimates import (
     estimate_join_statistics,
+    estimate_row_bytes,
     find_null_rejecting,
     join_count,
     pair_count,
-    residual_conditions,
-    row_bytes,
+    select_residual_conditions,
 )
-from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
-from feitian_sim.services.odps.sql.rows import UNKNOWN, Rows, Spread, build_alias, column, substitute
+from feitian_sim.services.odps.sql.operators import Operator, RowCount, build_expression_operators
+from feitian_sim.services.odps.sql.rows import UNKNOWN, Rows, Spread, build_alias, build_column, substitute
 from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, estimate_join_skew, normalize
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class Joiner:
 
     def choose(self, right: Rows, later: Sequence[Expr], *, forced_by: str = "") -> Strategy:
         """Choose how ``right`` reaches the other side. ``forced_by``: why a shuffle is impossible, if it is."""
-        size_bytes = _size_bytes(right, later)
+        size_bytes = _estimate_needed_bytes(right, later)
         subject = f"{_format_side(right)} ({format_quantity(size_bytes, 'B')})"
         threshold = f"odps.broadcast_threshold of {format_quantity(self.broadcast_bytes, 'B')}"
         if forced_by:
@@ -88,9 +88,9 @@ class Joiner:
         lefts, rights = left.tables, right.tables
         if kind != "FULL":
             only = [c for c in on if within(c, rights)]
-            right = right.where(only)
+            right = right.add_filters(only)
             on = [c for c in on if c not in only]
-        pairs = equal_pairs(on, lefts, rights)
+        pairs = list_equi_join_keys(on, lefts, rights)
         later = [*on, *later]
         count = join_count(left, right, kind, pairs, on)
         strategy = self.choose(right, later, forced_by="" if pairs else ALL_PAIRS)
@@ -120,7 +120,7 @@ class Joiner:
 
         Rows that are already partitioned by some of the keys are not moved.
         """
-        if aligned := pairs_in_place(rows, pairs):
+        if aligned := select_aligned_pairs(rows, pairs):
             return rows, aligned
         return self.writer.end_stage(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
@@ -138,7 +138,7 @@ class Joiner:
         join = exp.Join(this=right.relation.copy(), on=condition)
         join.set("kind" if kind == "INNER" else "side", kind)
         spread, skew = left.spread, left.skew
-        pairs = equal_pairs(on, left.tables, right.tables)
+        pairs = list_equi_join_keys(on, left.tables, right.tables)
         if kind == "FULL" and not spread.single:
             spread = UNKNOWN
         elif kind == "INNER" and spread.keys:
@@ -160,9 +160,9 @@ class Joiner:
         )
 
 
-def _size_bytes(rows: Rows, later: Sequence[Expr]) -> float:
+def _estimate_needed_bytes(rows: Rows, later: Sequence[Expr]) -> float:
     """Estimate the size of the columns that are needed later. Without any, a row is still sent, as one INT."""
-    return rows.count * (row_bytes(rows.find_needed(later), rows.statistics) or 4)
+    return rows.count * (estimate_row_bytes(rows.find_needed(later), rows.statistics) or 4)
 
 
 def _format_side(rows: Rows) -> str:
@@ -184,21 +184,24 @@ def _estimate_match_skew(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]]
 def match_operators(left: Rows, right: Rows, strategy: Strategy) -> list[Operator]:
     """Return the work of finding equal keys: a hash join after a broadcast, else a sort-merge join, as in Hive."""
     if strategy.broadcasts:
-        build = Operator("hash_insert", right.row_count(), decision=strategy.decision)
-        return [build, Operator("hash_probe", left.row_count())]
-    return [Operator("compare", right.row_count(), decision=strategy.decision), Operator("compare", left.row_count())]
+        build = Operator("hash_insert", right.build_row_count(), decision=strategy.decision)
+        return [build, Operator("hash_probe", left.build_row_count())]
+    return [
+        Operator("compare", right.build_row_count(), decision=strategy.decision),
+        Operator("compare", left.build_row_count()),
+    ]
 
 
 def pair_operators(left: Rows, right: Rows, on: list[Expr]) -> list[Operator]:
     """Return the work for each pair of rows with equal keys, or for all pairs if the join has no keys."""
-    pairs = equal_pairs(on, left.tables, right.tables)
+    pairs = list_equi_join_keys(on, left.tables, right.tables)
     count = RowCount(
         estimate=pair_count(left, right, pairs, on),
         skew=_estimate_match_skew(left, right, pairs, on),
         is_replicated=left.source == "single",
         build_query=partial(_build_pair_query, left, right, pairs, on),
     )
-    return [Operator("pair", count), *expression_operators(residual_conditions(left, right, on), count)]
+    return [Operator("pair", count), *build_expression_operators(select_residual_conditions(left, right, on), count)]
 
 
 def _build_pair_query(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]], on: list[Expr]) -> exp.Select:
@@ -213,11 +216,11 @@ def _build_pair_query(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]], o
     conditions: list[Expr] = [exp.true()]
     for number, pair in enumerate(pairs):
         equality = exp.EQ if pair in strict else exp.NullSafeEQ
-        conditions.append(equality(this=column(f"k{number}", "l"), expression=column(f"k{number}", "r")))
+        conditions.append(equality(this=build_column(f"k{number}", "l"), expression=build_column(f"k{number}", "r")))
     return exp.select("sum(l.n * r.n)").from_(sides[0]).join(sides[1], on=exp.and_(*conditions))
 
 
-def pairs_in_place(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Expr, Expr]]:
+def select_aligned_pairs(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Expr, Expr]]:
     """Return the join key pairs by which ``rows`` is already partitioned, in partitioning order; empty if none."""
     if rows.source != "shuffle":
         return []
@@ -236,15 +239,19 @@ def join_order(sources: dict[str, Rows], conditions: list[Expr], hinted: Collect
     order = [max(left, key=lambda alias: (alias not in hinted, left[alias].count))]
     rows = left.pop(order[0])
 
-    def outcome(alias: str) -> tuple[bool, float, float]:
-        on = [c for c in conditions if alias in tables_of(c) and all(t in (*order, alias) for t in tables_of(c))]
-        pairs = equal_pairs(on, set(order), {alias})
+    def rank_candidate(alias: str) -> tuple[bool, float, float]:
+        on = [
+            c
+            for c in conditions
+            if alias in list_table_aliases(c) and all(t in (*order, alias) for t in list_table_aliases(c))
+        ]
+        pairs = list_equi_join_keys(on, set(order), {alias})
         # Ties in the row count go to the smallest relation.
         return not pairs, round(join_count(rows, left[alias], "INNER", pairs, on)), left[alias].count
 
     while left:
-        order.append(min(left, key=outcome))
-        _, count, _ = outcome(order[-1])
+        order.append(min(left, key=rank_candidate))
+        _, count, _ = rank_candidate(order[-1])
         last = left.pop(order[-1])
         statistics = rows.statistics | last.statistics
         rows = replace(rows, count=max(1.0, count), places=rows.places | last.places, statistics=statistics)

@@ -55,7 +55,7 @@ class Operator:
     decision: str = ""
 
 
-def expression_operators(expressions: Iterable[Expr], rows: RowCount) -> list[Operator]:
+def build_expression_operators(expressions: Iterable[Expr], rows: RowCount) -> list[Operator]:
     """Return the operators that evaluate the expressions for each row. Constants and subqueries are left out."""
     repeats: dict[OperatorKind, int] = {}
     for expression in expressions:

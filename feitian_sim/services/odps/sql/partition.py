@@ -36,14 +36,14 @@ def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
     hashes = np.zeros(table.num_rows, np.uint64)
     for key in keys:
         hashes = _mix_bits(hashes + _GOLDEN + _hash_column(table.column(key)))
-    numbers = _parts(hashes, parts)
+    numbers = _partition_hashes(hashes, parts)
     order = np.argsort(numbers, kind="stable")
     ends = np.searchsorted(numbers[order], np.arange(parts + 1, dtype=np.uint64))
     rows = table.take(pa.array(order))
     return [rows.slice(ends[n], ends[n + 1] - ends[n]) for n in range(parts)]
 
 
-def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.int64]:
+def partition_synthetic_keys(count: int, salt: Sequence[int], parts: int) -> NDArray[np.int64]:
     """Return the hash partition of each synthetic key from 0 to `count` - 1.
 
     Each `salt` produces a different set of keys; its values must be at least -1.
@@ -51,10 +51,10 @@ def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.
     hashes = np.arange(count, dtype=np.uint64)
     for value in salt:
         hashes = _mix_bits(_mix_bits(hashes + _GOLDEN) + np.uint64(value + 1))
-    return _parts(hashes, parts).astype(np.int64)
+    return _partition_hashes(hashes, parts).astype(np.int64)
 
 
-def _parts(hashes: Hashes, parts: int) -> Hashes:
+def _partition_hashes(hashes: Hashes, parts: int) -> Hashes:
     return (hashes >> np.uint64(32)) % np.uint64(parts)
 
 

@@ -7,16 +7,24 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.services.odps.sql.cut import drafts_of
-from feitian_sim.services.odps.sql.engine import output_columns
-from feitian_sim.services.odps.sql.errors import PARSE, SqlError, error_at, internal_error
-from feitian_sim.services.odps.sql.estimates import NOTHING, width_bytes, with_width
+from feitian_sim.kernel.portable_math import sum_sequentially
+from feitian_sim.services.odps.sql.cut import cut_into_drafts
+from feitian_sim.services.odps.sql.engine import infer_output_columns
+from feitian_sim.services.odps.sql.errors import PARSE, SqlError, build_error_at_token, build_internal_error
+from feitian_sim.services.odps.sql.estimates import NOTHING, estimate_width_bytes, with_width
 from feitian_sim.services.odps.sql.functions import INSTANT, call
 from feitian_sim.services.odps.sql.rows import substitute
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
-from feitian_sim.services.odps.sql.statements import CreateTable, Explain, Insert, Query, Statement, parse, tokens_of
-from feitian_sim.services.odps.sql.types import kind_of
+from feitian_sim.services.odps.sql.statements import (
+    CreateTable,
+    Explain,
+    Insert,
+    Query,
+    Statement,
+    parse,
+    tokenize_script,
+)
+from feitian_sim.services.odps.sql.types import classify_type
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -35,7 +43,7 @@ def compile_statement(
 
     Raises only SqlError, always with a position. A defect of the simulator has the code ``INTERNAL``.
     """
-    tokens = tokens_of(text)
+    tokens = tokenize_script(text)
     try:
         found = parse(text, catalogue)
         if len(found) != 1:
@@ -47,10 +55,14 @@ def compile_statement(
     except RecursionError:
         failure = SqlError("the statement is nested too deeply")
     except Exception as error:
-        failure = internal_error(error)
+        failure = build_internal_error(error)
     if failure.line:
         raise failure
-    raise error_at(failure.message, tokens[0], failure.code) if tokens else SqlError(failure.message, 1, 1, failure.code)
+    raise (
+        build_error_at_token(failure.message, tokens[0], failure.code)
+        if tokens
+        else SqlError(failure.message, 1, 1, failure.code)
+    )
 
 
 def query_of(statement: Statement) -> Query | None:
@@ -72,9 +84,9 @@ def plan(query: Query, catalogue: Catalogue, *, now_ns: int = 0, broadcast_bytes
         broadcast_bytes: a side of a join that is estimated to be no larger goes to every instance.
     """
     bound = _fill_in_time(query.bound, now_ns)
-    stages = _build_stages(drafts_of(bound, catalogue, broadcast_bytes), catalogue)
+    stages = _build_stages(cut_into_drafts(bound, catalogue, broadcast_bytes), catalogue)
     if not _equal_keys_meet(stages):
-        stages = _build_stages(drafts_of(bound, catalogue, broadcast_bytes, gathered=True), catalogue)
+        stages = _build_stages(cut_into_drafts(bound, catalogue, broadcast_bytes, gathered=True), catalogue)
     return QueryPlan(tuple(stages), query.columns, bool(bound.args.get("order")) and not bound.meta.get("sort_locally"))
 
 
@@ -96,7 +108,7 @@ def _equal_keys_meet(stages: list[Stage]) -> bool:
     kinds = {}
     for stage in stages:
         types = {c.name: c.type for c in stage.columns}
-        kinds[stage.name] = tuple(kind_of(types[key]) for key in stage.shuffle_by)
+        kinds[stage.name] = tuple(classify_type(types[key]) for key in stage.shuffle_by)
         shuffled = [kinds[i.stage] for i in stage.inputs if isinstance(i, StageInput) and i.exchange == "shuffle"]
         if not stage.single and len(set(shuffled)) > 1:
             return False
@@ -113,7 +125,7 @@ def _build_stage(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple
             inputs.append(item)
             given[item.name] = columns[item.stage]
         else:
-            schema = catalogue.schema(item.table)
+            schema = catalogue.find_schema(item.table)
             assert schema is not None
             read = tuple(c for c in schema.all_columns if (item.name, c.name) in used)
             if not any(c in schema.columns for c in read):
@@ -122,9 +134,9 @@ def _build_stage(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple
             inputs.append(replace(item, columns=tuple(c.name for c in read)))
             given[item.name] = read
     sql = draft.query.sql(dialect="duckdb")
-    outputs = output_columns(sql, given)
-    statistics = tuple(with_width(draft.statistics.get(c.name, NOTHING), width_bytes(c.type)) for c in outputs)
-    row_bytes = plain_sum(known.width_bytes or 0.0 for known in statistics)
+    outputs = infer_output_columns(sql, given)
+    statistics = tuple(with_width(draft.statistics.get(c.name, NOTHING), estimate_width_bytes(c.type)) for c in outputs)
+    row_bytes = sum_sequentially(known.width_bytes or 0.0 for known in statistics)
     return Stage(
         name=draft.name,
         inputs=tuple(inputs),

@@ -44,5 +44,5 @@ def prune_through_joins(rows: Rows, on: Sequence[Expr], filters: Sequence[Expr])
                 if own in rows.places and set(condition.find_all(exp.Column)) == {other}:
                     implied = substitute(condition, {other: own})
                     if rows.prunes(implied):
-                        rows = rows.where([implied])
+                        rows = rows.add_filters([implied])
     return rows

@@ -15,8 +15,8 @@ from sqlglot import exp
 from feitian_sim.services.odps.sql.catalogue import Column, ColumnStatistics, PartitionSpec
 from feitian_sim.services.odps.sql.conditions import has_query
 from feitian_sim.services.odps.sql.engine import filter_partitions
-from feitian_sim.services.odps.sql.estimates import narrow_statistics, selectivity
-from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
+from feitian_sim.services.odps.sql.estimates import estimate_selectivity, narrow_statistics
+from feitian_sim.services.odps.sql.operators import Operator, RowCount, build_expression_operators
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
 
 if TYPE_CHECKING:
@@ -86,7 +86,7 @@ class Rows:
     #: Set while ``relation`` is a partitioned table, which is then the first input.
     scan: PartitionScan | None = None
 
-    def row_count(self) -> RowCount:
+    def build_row_count(self) -> RowCount:
         """Return how to estimate and to count these rows on an instance."""
         count = RowCount(self.count, self.skew, is_replicated=self.source == "single")
         if self.is_plain and isinstance(self.relation, exp.Table):
@@ -113,7 +113,7 @@ class Rows:
                 stack.extend(reversed(list(node.iter_expressions())))
         return list(found)
 
-    def where(self, conditions: Iterable[Expr]) -> Rows:
+    def add_filters(self, conditions: Iterable[Expr]) -> Rows:
         """Return these rows with the filter conditions added, and the row count and statistics re-estimated."""
         rows = self
         for condition in conditions:
@@ -122,8 +122,10 @@ class Rows:
             if rows.prunes(condition):
                 rows = replace(rows, statistics=statistics)._prune(placed)
             else:
-                rows = rows.with_operators(*expression_operators([placed], rows.row_count()))
-                rows = replace(rows, count=rows.count * selectivity(condition, rows.statistics), statistics=statistics)
+                rows = rows.with_operators(*build_expression_operators([placed], rows.build_row_count()))
+                rows = replace(
+                    rows, count=rows.count * estimate_selectivity(condition, rows.statistics), statistics=statistics
+                )
             rows = replace(rows, conditions=(*rows.conditions, placed))
         return rows
 
@@ -132,7 +134,7 @@ class Rows:
         if self.scan is None or self.joins:
             return False
         placed = self.place(condition)
-        keys = {column(key.name, self.inputs[0].name) for key in self.scan.columns}
+        keys = {build_column(key.name, self.inputs[0].name) for key in self.scan.columns}
         return not has_query(placed) and set(placed.find_all(exp.Column)) <= keys
 
     def _prune(self, placed: Expr) -> Rows:
@@ -146,7 +148,7 @@ class Rows:
         for position, key in enumerate(self.scan.columns):
             values = len({partition[position] for partition in kept})
             for name, known in self.statistics.items():
-                if self.places.get(name) == column(key.name, table.name):
+                if self.places.get(name) == build_column(key.name, table.name):
                     statistics[name] = replace(known, distinct=float(values), groups=known.groups if share == 1 else ())
         # Filters that were planned earlier never see the pruned rows either.
         operators = []
@@ -226,16 +228,16 @@ def _place_of(name: Expr, places: dict[Expr, Expr]) -> Expr:
     return place
 
 
-def column(name: str, table: str | None = None) -> exp.Column:
+def build_column(name: str, table: str | None = None) -> exp.Column:
     """Build a column node. It is always quoted, so that references to the same column compare equal."""
     return exp.column(name, table=table, quoted=True)
 
 
-def identifier(name: str) -> exp.Identifier:
+def build_identifier(name: str) -> exp.Identifier:
     """Build a quoted identifier node."""
     return exp.Identifier(this=name, quoted=True)
 
 
 def build_alias(expression: Expr, name: str) -> exp.Alias:
     """Build the alias node ``expression AS name``."""
-    return exp.Alias(this=expression, alias=identifier(name))
+    return exp.Alias(this=expression, alias=build_identifier(name))

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from feitian_sim.kernel.portable_math import plain_sum, power
-from feitian_sim.services.odps.sql.partition import parts_of_numbers
+from feitian_sim.kernel.portable_math import power, sum_sequentially
+from feitian_sim.services.odps.sql.partition import partition_synthetic_keys
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -47,7 +47,7 @@ class KeyClass:
 KeyClasses = tuple[KeyClass, ...]
 
 
-def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = inf) -> KeyClasses:
+def compute_key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = inf) -> KeyClasses:
     """Return the distribution of rows over the value combinations of these columns.
 
     ``default_distinct``: the number of distinct values assumed for a column where it is unknown.
@@ -67,7 +67,7 @@ def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = i
 
 def normalize(classes: Sequence[KeyClass]) -> KeyClasses:
     """Rescale the key classes' row shares to add up to 1; return an empty tuple if they have no rows."""
-    total = plain_sum(entry.share for entry in classes)
+    total = sum_sequentially(entry.share for entry in classes)
     return tuple(replace(entry, share=entry.share / total) for entry in classes if entry.share > 0)
 
 
@@ -77,15 +77,17 @@ def aggregate_classes(classes: KeyClasses, rows: float, max_rows_per_key: float 
 
 
 @lru_cache(maxsize=256)
-def instance_shares(classes: KeyClasses, instances: int) -> tuple[float, ...]:
+def compute_instance_shares(classes: KeyClasses, instances: int) -> tuple[float, ...]:
     """Return the share of a shuffle's rows that each task instance receives; empty if the shares are even."""
     few = [entry for entry in classes if entry.keys <= _EVEN_KEYS_PER_INSTANCE * instances]
     if not few or instances == 1:
         return ()
-    shares = np.full(instances, plain_sum(entry.share for entry in classes if entry not in few) / instances)
+    shares = np.full(instances, sum_sequentially(entry.share for entry in classes if entry not in few) / instances)
     for entry in few:
         keys = ceil(entry.keys)
-        shares += np.bincount(parts_of_numbers(keys, entry.origin, instances), minlength=instances) * (entry.share / keys)
+        shares += np.bincount(partition_synthetic_keys(keys, entry.origin, instances), minlength=instances) * (
+            entry.share / keys
+        )
     return tuple(shares.tolist())
 
 
@@ -96,7 +98,7 @@ class GroupSize(NamedTuple):
     row_count: float
 
 
-def instances_per_key(groups: Sequence[tuple[float, float]], instances: int) -> float:
+def estimate_instances_per_key(groups: Sequence[tuple[float, float]], instances: int) -> float:
     """Return on how many instances a key occurs on average, given (keys, rows) of each class; 1 without any.
 
     Rows are taken to be in random order. Source: Cardenas, Communications of the ACM 18(5), 1975.
@@ -104,8 +106,10 @@ def instances_per_key(groups: Sequence[tuple[float, float]], instances: int) -> 
     if not groups or instances == 1:
         return 1.0
     # With 40 rows per instance, the chance that an instance has none is below the precision of a float.
-    present = plain_sum(keys * (1 - power(1 - 1 / instances, min(rows / keys, 40 * instances))) for keys, rows in groups)
-    return max(1.0, instances * present / plain_sum(keys for keys, _ in groups))
+    present = sum_sequentially(
+        keys * (1 - power(1 - 1 / instances, min(rows / keys, 40 * instances))) for keys, rows in groups
+    )
+    return max(1.0, instances * present / sum_sequentially(keys for keys, _ in groups))
 
 
 def estimate_join_skew(left: KeyClasses, right: KeyClasses) -> KeyClasses:
@@ -118,4 +122,4 @@ def estimate_join_skew(left: KeyClasses, right: KeyClasses) -> KeyClasses:
                 for own, other in zip(left, right, strict=True)
             ]
         )
-    return max(left, right, key=lambda side: plain_sum(entry.share * entry.share / entry.keys for entry in side))
+    return max(left, right, key=lambda side: sum_sequentially(entry.share * entry.share / entry.keys for entry in side))

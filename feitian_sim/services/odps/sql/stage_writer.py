@@ -25,8 +25,8 @@ from feitian_sim.services.odps.sql.estimates import (
     group_sizes,
     shuffle_skew,
 )
-from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
-from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, build_alias, column, identifier
+from feitian_sim.services.odps.sql.operators import Operator, RowCount, build_expression_operators
+from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, build_alias, build_column, build_identifier
 from feitian_sim.services.odps.sql.skew import GroupSize, KeyClasses, aggregate_classes
 from feitian_sim.services.odps.sql.stages import Exchange, StageInput, TableInput
 
@@ -83,9 +83,9 @@ NO_CLAUSES = SelectClauses()
 
 def charge_select(rows: Rows, outputs: Iterable[Expr], clauses: SelectClauses = NO_CLAUSES) -> Rows:
     """Return the rows with the work that a SELECT of ``outputs`` does for each of them."""
-    count = rows.row_count()
+    count = rows.build_row_count()
     placed = [rows.place(output) for output in outputs]
-    operators = expression_operators(placed, count)
+    operators = build_expression_operators(placed, count)
     if clauses.group or clauses.distinct:
         first_key = clauses.group[0] if clauses.group else None
         grouping_count = len(first_key.expressions) if isinstance(first_key, exp.GroupingSets) else 1
@@ -150,7 +150,7 @@ class StageWriter:
         """Give a finished query the next free alias, and return it as rows of the stage under construction."""
         self._subquery_count += 1
         alias = f"q{self._subquery_count}"
-        subquery = exp.Subquery(this=query, alias=exp.TableAlias(this=identifier(alias)))
+        subquery = exp.Subquery(this=query, alias=exp.TableAlias(this=build_identifier(alias)))
         return Rows(subquery, inputs, _build_places(outputs, alias), spread, count)
 
     def end_stage(
@@ -202,7 +202,7 @@ class StageWriter:
             next_spread = SINGLE if gather else Spread(keys=tuple(frozenset([next_places[key]]) for key in by))
             next_skew = draft.shuffle_skew
         return Rows(
-            relation=exp.Table(this=identifier(draft.name)),
+            relation=exp.Table(this=build_identifier(draft.name)),
             inputs=(StageInput(draft.name, draft.name, exchange),),
             places=next_places,
             spread=next_spread,
@@ -269,7 +269,7 @@ def _estimate_output(rows: Rows, keys: Sequence[Expr], clauses: SelectClauses, o
 
 def _build_places(outputs: dict[Expr, str], alias: str) -> dict[Expr, Expr]:
     """Return the place of each output for a reader of the subquery or stage ``alias``: the column `alias.name`."""
-    return {expression: column(name, alias) for expression, name in outputs.items()}
+    return {expression: build_column(name, alias) for expression, name in outputs.items()}
 
 
 def _name_columns(expressions: Iterable[Expr]) -> dict[Expr, str]:

@@ -71,7 +71,7 @@ class Stage:
         """The inputs that are tables."""
         return [source for source in self.inputs if isinstance(source, TableInput)]
 
-    def inputs_by(self, exchange: Exchange) -> list[StageInput]:
+    def select_inputs(self, exchange: Exchange) -> list[StageInput]:
         """Return the inputs that come from earlier stages by this kind of exchange."""
         return [source for source in self.inputs if isinstance(source, StageInput) and source.exchange == exchange]
 

@@ -14,10 +14,17 @@ from sqlglot.tokenizer_core import TokenType
 from feitian_sim.services.odps.sql.binding import bind
 from feitian_sim.services.odps.sql.catalogue import Column, PartitionSpec, TableSchema, TableStatistics
 from feitian_sim.services.odps.sql.dialect import MaxCompute
-from feitian_sim.services.odps.sql.engine import output_columns
-from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, rejection_reason, suggest_name
+from feitian_sim.services.odps.sql.engine import infer_output_columns
+from feitian_sim.services.odps.sql.errors import (
+    NO_TABLE,
+    PARSE,
+    SqlError,
+    build_error_at_node,
+    build_error_at_token,
+    suggest_name,
+)
 from feitian_sim.services.odps.sql.syntax import MAX_COUNT, check_syntax, is_count, parse_count
-from feitian_sim.services.odps.sql.types import TYPE_NAMES, arrow_type
+from feitian_sim.services.odps.sql.types import TYPE_NAMES, parse_arrow_type
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -138,15 +145,15 @@ Statement = (
 )  # fmt: skip
 
 
-def tokens_of(text: str) -> list[Token]:
+def tokenize_script(text: str) -> list[Token]:
     """The tokens of a script. Raises SqlError for an unterminated string, name or comment."""
     try:
         return MaxCompute().tokenize(text)
     except TokenError as error:
-        if found := re.search(r"Missing (.+) from \d+:(\d+)", str(error.__cause__)):
-            message = f"what starts here has no end: {found[1]} is missing"
+        if missing_match := re.search(r"Missing (.+) from \d+:(\d+)", str(error.__cause__)):
+            message = f"what starts here has no end: {missing_match[1]} is missing"
             # The tokenizer counts from the start of the text, not of the line.
-            before = text[: int(found[2])]
+            before = text[: int(missing_match[2])]
             raise SqlError(message, before.count("\n") + 1, len(before) - before.rfind("\n"), PARSE) from None
         raise SqlError(str(error), 1, 1, PARSE) from None
 
@@ -157,7 +164,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
     Raises SqlError if the text does not parse, or names something that does not exist.
     """
     parts: list[list[Token]] = [[]]
-    for token in tokens_of(text):
+    for token in tokenize_script(text):
         if token.token_type == TokenType.SEMICOLON:
             parts.append([])
         else:
@@ -165,7 +172,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
     known = ScriptCatalogue(catalogue)
     statements: list[Statement] = []
     for part in filter(None, parts):
-        for statement in _Reader(part, text, known).statements():
+        for statement in _Reader(part, text, known).read_statements():
             statements.append(statement)
             known.apply(statement)
     return statements
@@ -181,25 +188,25 @@ class ScriptCatalogue:
 
     def apply(self, statement: Statement) -> None:
         """Update this catalogue with the tables or partitions that the statement creates or drops."""
-        if isinstance(statement, CreateTable) and self.schema(statement.schema.name) is None:
+        if isinstance(statement, CreateTable) and self.find_schema(statement.schema.name) is None:
             self._changed[statement.schema.name] = statement.schema
         elif isinstance(statement, DropTable):
             self._changed[statement.table] = None
         elif isinstance(statement, AddPartitions):
-            self._partitions[statement.table] = (*self.partitions(statement.table), *statement.partitions)
+            self._partitions[statement.table] = (*self.list_partitions(statement.table), *statement.partitions)
 
-    def schema(self, name: str) -> TableSchema | None:
-        return self._changed[name] if name in self._changed else self._before.schema(name)
+    def find_schema(self, name: str) -> TableSchema | None:
+        return self._changed[name] if name in self._changed else self._before.find_schema(name)
 
-    def names(self) -> tuple[str, ...]:
-        names = {*self._before.names(), *self._changed}
-        return tuple(sorted(name for name in names if self.schema(name)))
+    def list_names(self) -> tuple[str, ...]:
+        names = {*self._before.list_names(), *self._changed}
+        return tuple(sorted(name for name in names if self.find_schema(name)))
 
-    def statistics(self, name: str) -> TableStatistics | None:
-        return None if name in self._changed else self._before.statistics(name)
+    def find_statistics(self, name: str) -> TableStatistics | None:
+        return None if name in self._changed else self._before.find_statistics(name)
 
-    def partitions(self, name: str) -> tuple[PartitionSpec, ...]:
-        return self._partitions.get(name) or self._before.partitions(name)
+    def list_partitions(self, name: str) -> tuple[PartitionSpec, ...]:
+        return self._partitions.get(name) or self._before.list_partitions(name)
 
 
 class _Reader:
@@ -209,12 +216,12 @@ class _Reader:
         self._tokens, self._text, self._catalogue = list(tokens), text, catalogue
         self._at = 0
 
-    def statements(self) -> list[Statement]:
+    def read_statements(self) -> list[Statement]:
         """Parse the tokens into one statement, or into several for FROM … INSERT … INSERT."""
         if self._take("EXPLAIN"):
-            if self._word(1) in ("", "EXPLAIN"):
+            if self._get_word(1) in ("", "EXPLAIN"):
                 raise self._build_syntax_error("a statement")
-            inner = _Reader(self._tokens[1:], self._text, self._catalogue).statements()
+            inner = _Reader(self._tokens[1:], self._text, self._catalogue).read_statements()
             return [Explain(statement) for statement in inner]
         statement = self._parse_short_command()
         if statement is None:
@@ -232,7 +239,7 @@ class _Reader:
                 return ShowPartitions(self._parse_partitioned_table().name)
             raise self._build_syntax_error("TABLES or PARTITIONS")
         if self._take("DESC") or self._take("DESCRIBE"):
-            if self._word(2):
+            if self._get_word(2):
                 _ = self._take("EXTENDED") or self._take("TABLE")
             return Describe(self._parse_table().name)
         if self._take("SET"):
@@ -243,19 +250,19 @@ class _Reader:
         text = self._text[self._tokens[0].end + 1 : self._tokens[-1].end + 1]
         found = re.fullmatch(r"""\s*([\w.:-]+)\s*=\s*(\S+|'[^']*'|"[^"]*")""", text)
         if found is None:
-            raise error_at("SET takes one name=value", self._tokens[0], PARSE)
+            raise build_error_at_token("SET takes one name=value", self._tokens[0], PARSE)
         self._at = len(self._tokens)
         return SetFlag(found[1], found[2])
 
     # ---- statements of a few words
 
-    def _word(self, at: int) -> str:
+    def _get_word(self, at: int) -> str:
         """Return the source text of token ``at`` in upper case, including quotes; empty past the last token."""
         return self._text[self._tokens[at].start : self._tokens[at].end + 1].upper() if at < len(self._tokens) else ""
 
     def _take(self, *text: str) -> bool:
         """Consume the given words if they come next, and return whether they did."""
-        if any(self._word(self._at + n) != word for n, word in enumerate(text)):
+        if any(self._get_word(self._at + n) != word for n, word in enumerate(text)):
             return False
         self._at += len(text)
         return True
@@ -263,32 +270,34 @@ class _Reader:
     def _build_syntax_error(self, wanted: str) -> SqlError:
         token = self._tokens[min(self._at, len(self._tokens) - 1)]
         found = f", not {token.text}" if self._at < len(self._tokens) else ""
-        return error_at(f"here {wanted} must come{found}", token, PARSE)
+        return build_error_at_token(f"here {wanted} must come{found}", token, PARSE)
 
     def _parse_table(self) -> TableSchema:
         start = self._at
         if start >= len(self._tokens):
             raise self._build_syntax_error("the name of a table")
         self._at += 1
-        while self._word(self._at) == "." and self._word(self._at + 1):
+        while self._get_word(self._at) == "." and self._get_word(self._at + 1):
             self._at += 2
         name = "".join(token.text for token in self._tokens[start : self._at]).lower()
-        found = self._catalogue.schema(name)
+        found = self._catalogue.find_schema(name)
         if found is None:
-            raise error_at(f"no table {name}{suggest_name(name, self._catalogue.names())}", self._tokens[start], NO_TABLE)
+            raise build_error_at_token(
+                f"no table {name}{suggest_name(name, self._catalogue.list_names())}", self._tokens[start], NO_TABLE
+            )
         return found
 
     def _parse_partitioned_table(self) -> TableSchema:
         at = self._at
         found = self._parse_table()
         if not found.partitioned_by:
-            raise error_at(f"{found.name} is not partitioned", self._tokens[at])
+            raise build_error_at_token(f"{found.name} is not partitioned", self._tokens[at])
         return found
 
     def _alter(self) -> Statement:
         table = self._parse_table()
         if self._take("SET", "LIFECYCLE"):
-            days = parse_count(self._word(self._at))
+            days = parse_count(self._get_word(self._at))
             if days is None:
                 raise self._build_syntax_error("a number of days")
             self._at += 1
@@ -317,11 +326,11 @@ class _Reader:
             try:
                 found.append(_check_partition_values(table, values))
             except SqlError as error:
-                raise error_at(error.message, start) from None
+                raise build_error_at_token(error.message, start) from None
         return tuple(found)
 
     def _parse_partition_value(self) -> tuple[str, str]:
-        if not self._word(self._at):
+        if not self._get_word(self._at):
             raise self._build_syntax_error("the name of a partition column")
         name = self._tokens[self._at].text.lower()
         self._at += 1
@@ -329,7 +338,7 @@ class _Reader:
             raise self._build_syntax_error("=")
         sign = "-" if self._take("-") else ""
         constants = (TokenType.NUMBER,) if sign else (TokenType.NUMBER, TokenType.STRING)
-        if not self._word(self._at) or self._tokens[self._at].token_type not in constants:
+        if not self._get_word(self._at) or self._tokens[self._at].token_type not in constants:
             raise self._build_syntax_error("a string or a number")
         self._at += 1
         return name, sign + self._tokens[self._at - 1].text
@@ -338,14 +347,16 @@ class _Reader:
 
     def _parse_tree(self) -> exp.Expr:
         """Parse the statement with sqlglot, check that all its syntax is supported, and return the tree."""
-        start = self._word(0).lower()
+        start = self._get_word(0).lower()
         if start not in (*_STARTS, "("):
             raise self._build_statement_error(suggest_name(start, _STARTS, cutoff=0.75))
         depth = 0
         for token in self._tokens:
             depth += (token.token_type == TokenType.L_PAREN) - (token.token_type == TokenType.R_PAREN)
             if depth > _MAX_PARENTHESES:
-                raise error_at(f"parentheses are nested more than {_MAX_PARENTHESES} levels deep", token, PARSE)
+                raise build_error_at_token(
+                    f"parentheses are nested more than {_MAX_PARENTHESES} levels deep", token, PARSE
+                )
         try:
             (tree,) = MaxCompute().parser().parse(self._tokens, self._text)
         except ParseError as error:
@@ -365,8 +376,8 @@ class _Reader:
         return tree
 
     def _build_statement_error(self, hint: str = "") -> SqlError:
-        text = f"{self._word(0)} {self._word(1)}".strip()
-        return error_at(f"{text} is no statement of this service{hint}", self._tokens[0], PARSE)
+        text = f"{self._get_word(0)} {self._get_word(1)}".strip()
+        return build_error_at_token(f"{text} is no statement of this service{hint}", self._tokens[0], PARSE)
 
     def _parse_statements(self) -> list[Statement]:
         tree = self._parse_tree()
@@ -375,7 +386,7 @@ class _Reader:
         if isinstance(tree, exp.MultitableInserts):
             for insert in tree.expressions:
                 if not isinstance(insert.expression, exp.Select) or insert.expression.args.get("from_"):
-                    raise rejection_reason("after FROM, each INSERT needs a SELECT without FROM", insert)
+                    raise build_error_at_node("after FROM, each INSERT needs a SELECT without FROM", insert)
                 insert.expression.set("from_", exp.From(this=tree.args["source"].copy()))
             return [self._insert(insert) for insert in tree.expressions]
         if isinstance(tree, exp.Insert):
@@ -383,17 +394,17 @@ class _Reader:
         if isinstance(tree, exp.Create):
             return [self._create(tree)]
         if not all(isinstance(table, exp.Table) for table in tree.args["tables"]):
-            raise rejection_reason("DROP TABLE takes only the name of a table", tree, PARSE)
+            raise build_error_at_node("DROP TABLE takes only the name of a table", tree, PARSE)
         return [DropTable(self._format_name(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
 
     def _query(self, tree: exp.Query) -> Query:
         bound = bind(tree, self._catalogue)
         tables = {}
         for table in bound.find_all(exp.Table):
-            if schema := self._catalogue.schema(table.name):
+            if schema := self._catalogue.find_schema(table.name):
                 tables[table.name] = schema.all_columns
         try:
-            return Query(bound, output_columns(bound.sql("duckdb", unsupported_level=ErrorLevel.RAISE), tables))
+            return Query(bound, infer_output_columns(bound.sql("duckdb", unsupported_level=ErrorLevel.RAISE), tables))
         except UnsupportedError as error:
             raise _locate_error(SqlError(str(error).partition("\n")[0]), tree) from None
         except SqlError as error:
@@ -402,47 +413,51 @@ class _Reader:
     def _format_name(self, table: exp.Table) -> str:
         return ".".join(part.name for part in table.parts).lower()
 
-    def _schema(self, table: exp.Expr) -> TableSchema:
+    def _resolve_schema(self, table: exp.Expr) -> TableSchema:
         if not isinstance(table, exp.Table):
-            raise rejection_reason("here the name of a table must come", table, PARSE)
+            raise build_error_at_node("here the name of a table must come", table, PARSE)
         name = self._format_name(table)
-        schema = self._catalogue.schema(name)
+        schema = self._catalogue.find_schema(name)
         if schema is None:
-            raise rejection_reason(f"no table {name}{suggest_name(name, self._catalogue.names())}", table, NO_TABLE)
+            raise build_error_at_node(
+                f"no table {name}{suggest_name(name, self._catalogue.list_names())}", table, NO_TABLE
+            )
         return schema
 
     def _create(self, tree: exp.Create) -> CreateTable:
         table = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
         if not isinstance(table, exp.Table) or not re.fullmatch(r"\w+", self._format_name(table)):
-            raise rejection_reason("the name of a new table has only letters, digits and _, and no project", tree.this)
+            raise build_error_at_node("the name of a new table has only letters, digits and _, and no project", tree.this)
         clauses: dict[type[exp.Expr], exp.Expr] = {}
         for item in tree.args["properties"].expressions if tree.args.get("properties") else ():
             if type(item) is exp.Property and not (item.this == exp.var("LIFECYCLE") and is_count(item.args["value"])):
-                raise rejection_reason(
+                raise build_error_at_node(
                     f"the only table property is LIFECYCLE, with up to {MAX_COUNT} days; not {item.name}", item
                 )
             if clauses.setdefault(type(item), item) is not item:
-                raise rejection_reason("a clause of CREATE TABLE is given twice", item)
+                raise build_error_at_node("a clause of CREATE TABLE is given twice", item)
         like, partitioning = clauses.get(exp.LikeProperty), clauses.get(exp.PartitionedByProperty)
         if (like is not None) + (tree.expression is not None) + isinstance(tree.this, exp.Schema) != 1:
-            raise rejection_reason("CREATE TABLE needs exactly one of a list of columns, AS SELECT and LIKE", table)
+            raise build_error_at_node("CREATE TABLE needs exactly one of a list of columns, AS SELECT and LIKE", table)
         if partitioning and not isinstance(tree.this, exp.Schema):
-            raise rejection_reason("PARTITIONED BY is supported only with a list of columns", partitioning)
+            raise build_error_at_node("PARTITIONED BY is supported only with a list of columns", partitioning)
         query = None
         if like:
             # As in MaxCompute, the lifecycle is not copied.
-            source = self._schema(like.this)
+            source = self._resolve_schema(like.this)
             columns, partitioned_by = source.columns, source.partitioned_by
         elif tree.expression is not None:
             if not isinstance(tree.expression, exp.Query):
-                raise rejection_reason("here a query must come", tree.expression, PARSE)
+                raise build_error_at_node("here a query must come", tree.expression, PARSE)
             query = self._query(tree.expression)
             columns, partitioned_by = query.columns, ()
         else:
             columns, partitioned_by = _parse_columns(tree.this), _parse_columns(partitioning.this) if partitioning else ()
         for column in partitioned_by:
-            if pa.types.is_nested(arrow_type(column.type)):
-                raise rejection_reason(f"partition column {column.name} cannot have the type {column.type}", partitioning)
+            if pa.types.is_nested(parse_arrow_type(column.type)):
+                raise build_error_at_node(
+                    f"partition column {column.name} cannot have the type {column.type}", partitioning
+                )
         _check_unique([column.name for column in (*columns, *partitioned_by)], tree.this)
         lifecycle = int(clauses[exp.Property].args["value"].name) if exp.Property in clauses else None
         schema = TableSchema(self._format_name(table), columns, partitioned_by, lifecycle)
@@ -450,7 +465,7 @@ class _Reader:
 
     def _insert(self, tree: exp.Insert) -> Insert:
         target = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
-        table = self._schema(target or tree)
+        table = self._resolve_schema(target or tree)
         name = table.name
         partition = target.args.get("partition")
         given = [_parse_partition_item(item) for item in (partition.expressions if partition else ())]
@@ -461,12 +476,12 @@ class _Reader:
         listed = None
         if isinstance(tree.this, exp.Schema):
             if not all(isinstance(column, exp.Identifier) for column in tree.this.expressions):
-                raise rejection_reason("the list of INSERT takes only the names of columns", tree.this)
+                raise build_error_at_node("the list of INSERT takes only the names of columns", tree.this)
             listed = [column.name.lower() for column in tree.this.expressions]
             _check_unique(listed, tree.this)
         source = tree.expression
         if not isinstance(source, exp.Query | exp.Values) or source.alias:
-            raise rejection_reason("INSERT needs a query or VALUES, without an alias", source or target, PARSE)
+            raise build_error_at_node("INSERT needs a query or VALUES, without an alias", source or target, PARSE)
         if isinstance(source, exp.Values):
             alias = exp.TableAlias(
                 this=exp.to_identifier("given"),
@@ -475,16 +490,18 @@ class _Reader:
             source = exp.select("*").from_(exp.Values(expressions=source.expressions, alias=alias))
         if with_ := tree.args.get("with_"):
             if source.args.get("with_"):
-                raise rejection_reason("WITH is supported before INSERT or before its SELECT, not in both places", source)
+                raise build_error_at_node(
+                    "WITH is supported before INSERT or before its SELECT, not in both places", source
+                )
             source = source.unnest() if isinstance(source, exp.Subquery) and source.is_wrapper else source
             source.set("with_", with_)
         given_columns = listed if listed is not None else [c.name for c in wanted]
         for column in given_columns:
             if column not in every:
-                raise rejection_reason(f"no column {column} in {name}{suggest_name(column, every)}", tree.this)
+                raise build_error_at_node(f"no column {column} in {name}{suggest_name(column, every)}", tree.this)
         found = len(bind(source, self._catalogue).selects)
         if found != len(given_columns):
-            raise rejection_reason(f"{name} takes {len(given_columns)} columns, the query gives {found}", target)
+            raise build_error_at_node(f"{name} takes {len(given_columns)} columns, the query gives {found}", target)
         alias = exp.TableAlias(
             this=exp.to_identifier("given"), columns=[exp.to_identifier(c, quoted=True) for c in given_columns]
         )
@@ -511,7 +528,7 @@ def _locate_error(error: SqlError, tree: exp.Expr) -> SqlError:
     for node in tree.find_all(exp.Column, exp.Func):
         name = node.sql_name() if isinstance(node, exp.Func) and not isinstance(node, exp.Anonymous) else node.name
         if name.lower() in words:
-            return rejection_reason(message, node)
+            return build_error_at_node(message, node)
     return SqlError(message)
 
 
@@ -529,14 +546,14 @@ def _move_explode_to_view(tree: exp.Expr) -> None:
 
 def _check_unique(names: Sequence[str], node: exp.Expr | None) -> None:
     if twice := [name for name in names if names.count(name) > 1]:
-        raise rejection_reason(f"column {twice[0]} is there twice", node)
+        raise build_error_at_node(f"column {twice[0]} is there twice", node)
 
 
 def _parse_columns(schema: exp.Expr) -> tuple[Column, ...]:
     columns = []
     for column in schema.expressions if isinstance(schema, exp.Schema) else [schema]:
         if not isinstance(column, exp.ColumnDef) or column.kind is None or not isinstance(column.this, exp.Identifier):
-            raise rejection_reason("a column needs a name and a type", column)
+            raise build_error_at_node("a column needs a name and a type", column)
         kind = column.kind.sql(dialect=MaxCompute, comments=False)
         columns.append(Column(column.name.lower(), kind.replace(" ", "")))
     return tuple(columns)
@@ -548,7 +565,7 @@ def _parse_partition_item(item: exp.Expr) -> tuple[str, str | None]:
     sign = "-" if isinstance(value, exp.Neg) and value.is_number else ""
     constant = value.this if value is not None and sign else value
     if not isinstance(column, exp.Column) or column.table or not isinstance(constant, exp.Literal | None):
-        raise rejection_reason("PARTITION takes column='value' with a string or a number, or only the column", item)
+        raise build_error_at_node("PARTITION takes column='value' with a string or a number, or only the column", item)
     return column.name.lower(), None if constant is None else sign + constant.name
 
 
@@ -561,24 +578,24 @@ def _check_partition_values(
     """
     names, values = [c.name for c in table.partitioned_by], dict(given)
     if not names:
-        raise rejection_reason(f"{table.name} is not partitioned", node)
+        raise build_error_at_node(f"{table.name} is not partitioned", node)
     for name in values:
         if name not in names:
             message = f"{table.name} is not partitioned by {name}, but by {', '.join(names)}{suggest_name(name, names)}"
-            raise rejection_reason(message, node)
+            raise build_error_at_node(message, node)
     _check_unique([name for name, _ in given], node)
     if missing := [name for name in names if name not in values]:
-        raise rejection_reason(f"the partition of {table.name} needs a value for {', '.join(missing)}", node)
+        raise build_error_at_node(f"the partition of {table.name} needs a value for {', '.join(missing)}", node)
     dynamic = [name for name, value in given if value is None]
     if dynamic != names[len(names) - len(dynamic) :]:
-        raise rejection_reason(
+        raise build_error_at_node(
             f"partition columns without a value must be the last ones of {', '.join(names)}, in order", node
         )
     for column in table.partitioned_by:
         try:
-            pa.scalar(values[column.name], pa.string()).cast(arrow_type(column.type))
+            pa.scalar(values[column.name], pa.string()).cast(parse_arrow_type(column.type))
         except pa.ArrowException:
-            raise rejection_reason(
+            raise build_error_at_node(
                 f"{values[column.name]!r} is no {column.type}, the type of {column.name}", node
             ) from None
     return tuple((name, value) for name in names if (value := values[name]) is not None)

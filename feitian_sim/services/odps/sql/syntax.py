@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 from sqlglot import exp
 from sqlglot.errors import ErrorLevel
 
-from feitian_sim.services.odps.sql.dialect import ARITY, MaxCompute, arity_error
-from feitian_sim.services.odps.sql.errors import SqlError, error_at, rejection_reason, suggest_name
+from feitian_sim.services.odps.sql.dialect import ARITY, MaxCompute, describe_arity_error
+from feitian_sim.services.odps.sql.errors import SqlError, build_error_at_node, build_error_at_token, suggest_name
 from feitian_sim.services.odps.sql.types import TYPE_NAMES, is_supported
 
 if TYPE_CHECKING:
@@ -264,7 +264,7 @@ def _call_violation(call: exp.Anonymous) -> str | None:
         return f"no function {name.lower()}{suggest_name(name, map(str.lower, ARITY))}"
     if name != "WM_CONCAT" and any(isinstance(argument, exp.Distinct) for argument in call.expressions):
         return f"{name.lower()} does not take DISTINCT"
-    return arity_error(name, len(call.expressions))
+    return describe_arity_error(name, len(call.expressions))
 
 
 def _query_violation(select: exp.Query) -> str | None:
@@ -356,9 +356,9 @@ _KEYWORDS: dict[type[Expr], str] = {
 def _build_error(message: str, node: Expr, tokens: Sequence[Token], text: str) -> SqlError:
     """Build an SqlError positioned at the first keyword of ``text``, or else at the nearest name or constant."""
     around: Expr | None = node
-    error = rejection_reason(message, node)
+    error = build_error_at_node(message, node)
     while not error.line and around is not None:
-        error, around = rejection_reason(message, around), around.parent
+        error, around = build_error_at_node(message, around), around.parent
     word = re.split(r"[\s(]", text, maxsplit=1)[0].upper()
-    candidates = [error_at(message, token) for token in tokens if token.text.upper().split(" ")[0] == word]
+    candidates = [build_error_at_token(message, token) for token in tokens if token.text.upper().split(" ")[0] == word]
     return min(candidates, key=lambda at: (abs(at.line - error.line), abs(at.column - error.column)), default=error)

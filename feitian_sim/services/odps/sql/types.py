@@ -55,36 +55,36 @@ def is_supported(kind: exp.Expr) -> bool:
 
 
 @cache
-def arrow_type(name: str) -> pa.DataType:
+def parse_arrow_type(name: str) -> pa.DataType:
     """Return the Arrow type for a MaxCompute type name, such as `DECIMAL(15,2)` or `ARRAY<BIGINT>`."""
-    return _arrow(exp.DataType.build(name, dialect=MaxCompute))
+    return _convert_to_arrow(exp.DataType.build(name, dialect=MaxCompute))
 
 
-def _arrow(kind: exp.DataType) -> pa.DataType:
+def _convert_to_arrow(kind: exp.DataType) -> pa.DataType:
     if kind.is_type(exp.DType.DECIMAL):
         numbers = [int(p.name) for p in kind.expressions] or [38, 18]
         return pa.decimal128(numbers[0], numbers[1] if len(numbers) > 1 else 0)
     if kind.is_type(exp.DType.ARRAY):
-        return pa.list_(_arrow(kind.expressions[0]))
+        return pa.list_(_convert_to_arrow(kind.expressions[0]))
     if kind.is_type(exp.DType.MAP):
-        return pa.map_(*(_arrow(e) for e in kind.expressions))
+        return pa.map_(*(_convert_to_arrow(e) for e in kind.expressions))
     if kind.is_type(exp.DType.STRUCT):
-        return pa.struct([(e.name, _arrow(e.args["kind"])) for e in kind.expressions])
+        return pa.struct([(e.name, _convert_to_arrow(e.args["kind"])) for e in kind.expressions])
     if kind.is_type(exp.DType.CHAR, exp.DType.VARCHAR):
         return pa.string()
     return ARROW[kind.sql(dialect=MaxCompute).upper()]
 
 
-def type_name(kind: pa.DataType) -> str:
+def format_type_name(kind: pa.DataType) -> str:
     """Return the MaxCompute name of an Arrow type."""
     if pa.types.is_decimal(kind):
         return f"DECIMAL({kind.precision},{kind.scale})"
     if pa.types.is_map(kind):
-        return f"MAP<{type_name(kind.key_type)},{type_name(kind.item_type)}>"
+        return f"MAP<{format_type_name(kind.key_type)},{format_type_name(kind.item_type)}>"
     if pa.types.is_list(kind) or pa.types.is_large_list(kind):
-        return f"ARRAY<{type_name(kind.value_type)}>"
+        return f"ARRAY<{format_type_name(kind.value_type)}>"
     if pa.types.is_struct(kind):
-        return f"STRUCT<{','.join(f'{f.name}:{type_name(f.type)}' for f in kind)}>"
+        return f"STRUCT<{','.join(f'{f.name}:{format_type_name(f.type)}' for f in kind)}>"
     if pa.types.is_large_string(kind) or pa.types.is_string_view(kind) or pa.types.is_null(kind):
         return "STRING"
     if pa.types.is_timestamp(kind):
@@ -116,12 +116,12 @@ def from_engine(name: str) -> str:
 
 
 @cache
-def for_engine(name: str) -> str:
+def format_engine_type(name: str) -> str:
     """Return the DuckDB name of a MaxCompute type."""
     return exp.DataType.build(name, dialect=MaxCompute).sql(dialect="duckdb")
 
 
 @cache
-def kind_of(name: str) -> str:
+def classify_type(name: str) -> str:
     """Return the type family of a MaxCompute type. Two values can be equal only within the same family."""
     return KINDS.get(exp.DataType.build(name, dialect=MaxCompute).this, name)

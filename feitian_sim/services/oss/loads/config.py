@@ -6,11 +6,11 @@ from typing import Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Size, SizeDistribution, written
+from feitian_sim.kernel import Duration, Size, SizeDistribution, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import FileOrKeys
 from feitian_sim.workloads.history_config import HistoryLoad
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
 from feitian_sim.workloads.popularity_config import Popularity
 
@@ -20,12 +20,12 @@ _WHERE = "Searched beside the scenario, in --data DIR or $FEITIAN_DATA."
 class ObjectRatios(OperationMix, OneValue):
     """Relative frequencies of operations on objects."""
 
-    get: float = weight("reads of whole objects")
-    put: float = weight("writes of objects")
-    head: float = weight("reads of an object's metadata")
-    list: float = weight("lists of 100 objects")
-    delete: float = weight("deletions")
-    copy_: float = weight("copies", alias="copy")
+    get: float = declare_weight("reads of whole objects")
+    put: float = declare_weight("writes of objects")
+    head: float = declare_weight("reads of an object's metadata")
+    list: float = declare_weight("lists of 100 objects")
+    delete: float = declare_weight("deletions")
+    copy_: float = declare_weight("copies", alias="copy")
 
     @model_validator(mode="after")
     def _check_not_empty(self) -> ObjectRatios:
@@ -59,7 +59,7 @@ class ObjectsLoad(PacedLoad, FileOrKeys):
         description="Weights of the operations; default {get: 0.8, put: 0.2}. Source: COSBench's sample workloads.",
     )
     size: SizeDistribution = Field(
-        default=written("64kB"),
+        default=mark_as_text("64kB"),
         description="Size of each object that is written, in size units, or a distribution; default 64kB. Source: "
         "COSBench's sample workloads.",
     )
@@ -78,7 +78,7 @@ class ObjectsLoad(PacedLoad, FileOrKeys):
         "same ones. Default: as many as objects. Source: COSBench's sample workloads.",
     )
     popularity: Popularity = Field(
-        default=written("uniform"),
+        default=mark_as_text("uniform"),
         description="Which object: uniform (default), or {kind: zipf, exponent: 0.99}.",
     )
     processes: int = Field(
@@ -102,7 +102,7 @@ class ObjectTraceLoad(Load):
         f".gz. {_WHERE}"
     )
     offset: Duration = Field(
-        default=written("0s"),
+        default=mark_as_text("0s"),
         description="Time since the first request of the log at which the load starts; earlier ones are left out; in "
         "time units; default 0s.",
     )
@@ -117,29 +117,35 @@ class ObjectTraceLoad(Load):
 class ObjectHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of operations on objects."""
 
-    get: float = weight("reads of an object", 4)
-    part: float = weight("reads of a part of an object")
-    head: float = weight("queries of an object's entity tag")
-    put: float = weight("writes of an object", 3)
-    insert: float = weight("writes on condition that there is no such object", 1)
-    upload: float = weight("writes of a larger object in two parts", 1)
-    abort: float = weight("uploads that are given up after a part")
-    complete_vs_abort: float = weight("uploads whose completion races with an abort")
-    copy_: float = weight("copies of an object that stays as it is", alias="copy")
-    delete: float = weight("deletions of an object", 1)
-    list: float = weight("lists of all objects", 1)
-    swap: float = weight("writes on condition that the object is as the client saw it last")
-    remove: float = weight("deletions on that condition")
-    purge: float = weight("deletions of an object in one request with another")
-    move: float = weight("writes or uploads under a temporary name, which is copied to the object and deleted")
-    resume: float = weight("uploads that send a part twice, and are completed with the parts that the service lists")
-    version: float = weight("reads of the newest version in the list of versions, by its id")
-    toggle: float = weight("changes of the bucket's versioning, to enabled or suspended")
-    complete_vs_part: float = weight("uploads whose completion races with the upload of a part, repeated or additional")
-    clone: float = weight("reads of an object through a copy of it, which is then deleted")
-    browse: float = weight("lists of all objects with a delimiter, and then of each common prefix")
-    prune: float = weight("deletions of the oldest version by its id, unless it is the only one")
-    recreate: float = weight("writes to another bucket, which was just deleted and created again while clients read it")
+    get: float = declare_weight("reads of an object", 4)
+    part: float = declare_weight("reads of a part of an object")
+    head: float = declare_weight("queries of an object's entity tag")
+    put: float = declare_weight("writes of an object", 3)
+    insert: float = declare_weight("writes on condition that there is no such object", 1)
+    upload: float = declare_weight("writes of a larger object in two parts", 1)
+    abort: float = declare_weight("uploads that are given up after a part")
+    complete_vs_abort: float = declare_weight("uploads whose completion races with an abort")
+    copy_: float = declare_weight("copies of an object that stays as it is", alias="copy")
+    delete: float = declare_weight("deletions of an object", 1)
+    list: float = declare_weight("lists of all objects", 1)
+    swap: float = declare_weight("writes on condition that the object is as the client saw it last")
+    remove: float = declare_weight("deletions on that condition")
+    purge: float = declare_weight("deletions of an object in one request with another")
+    move: float = declare_weight("writes or uploads under a temporary name, which is copied to the object and deleted")
+    resume: float = declare_weight(
+        "uploads that send a part twice, and are completed with the parts that the service lists"
+    )
+    version: float = declare_weight("reads of the newest version in the list of versions, by its id")
+    toggle: float = declare_weight("changes of the bucket's versioning, to enabled or suspended")
+    complete_vs_part: float = declare_weight(
+        "uploads whose completion races with the upload of a part, repeated or additional"
+    )
+    clone: float = declare_weight("reads of an object through a copy of it, which is then deleted")
+    browse: float = declare_weight("lists of all objects with a delimiter, and then of each common prefix")
+    prune: float = declare_weight("deletions of the oldest version by its id, unless it is the only one")
+    recreate: float = declare_weight(
+        "writes to another bucket, which was just deleted and created again while clients read it"
+    )
 
 
 class ObjectHistoryLoad(HistoryLoad):
@@ -148,10 +154,10 @@ class ObjectHistoryLoad(HistoryLoad):
     kind: Literal["object-history"]
     ratios: ObjectHistoryRatios = Field(default_factory=ObjectHistoryRatios, description="Weights of the operations.")
     object_size: Size = Field(
-        default=written("40KiB"), gt=0, description="Size of an object that is written at once; default 40KiB."
+        default=mark_as_text("40KiB"), gt=0, description="Size of an object that is written at once; default 40KiB."
     )
     part_size: Size = Field(
-        default=written("100KiB"),
+        default=mark_as_text("100KiB"),
         gt=0,
         description="Size of each of the two parts of an upload; default 100KiB. Source: the smallest that the service "
         "takes.",
@@ -182,6 +188,6 @@ class ObjectHistoryLoad(HistoryLoad):
         """See :class:`Load`."""
         return ("object-deletion",) if self.delete_all else ()
 
-    def key(self, number: int) -> str:
+    def format_key(self, number: int) -> str:
         """The name of an object."""
         return f"o{number}"

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.data_files import path_prefix
+from feitian_sim.services.oss.data_files import format_path_prefix
 from feitian_sim.services.oss.index import OBJECTS, UNFINISHED, UPLOADS
 from feitian_sim.services.oss.loads.object_requests import RequestSource
 from feitian_sim.services.oss.preload import PreloadedObjects
@@ -58,4 +58,4 @@ def _sample_keys(
         yield UPLOADS, upload_keys
     if largest_bytes > min(oss.small, oss.client.part):
         # Each file of a single object or part has an entry in the intent log while it is written.
-        yield UNFINISHED, [(path_prefix("objects", str(server)),) for server in range(oss.servers)]
+        yield UNFINISHED, [(format_path_prefix("objects", str(server)),) for server in range(oss.servers)]

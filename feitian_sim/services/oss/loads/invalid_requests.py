@@ -12,16 +12,22 @@ from typing import Any
 from feitian_sim.kernel import Steps
 from feitian_sim.services.oss import errors
 from feitian_sim.services.oss import messages as m
-from feitian_sim.services.oss.content import content_of, etag_of
+from feitian_sim.services.oss.content import compute_etag, create_content
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.object_history import delete_all
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import OVERTAKEN, InvalidRequest, Tenant, error_of, wrong
+from feitian_sim.workloads.invalid_requests.tenant import (
+    OVERTAKEN,
+    InvalidRequest,
+    Tenant,
+    build_invalid_request,
+    catch_error,
+)
 
 _SIZE_BYTES = 1000
-_RIGHT, _WRONG = content_of("right", _SIZE_BYTES), content_of("wrong", _SIZE_BYTES)
-_ETAG = etag_of(_RIGHT)
+_RIGHT, _WRONG = create_content("right", _SIZE_BYTES), create_content("wrong", _SIZE_BYTES)
+_ETAG = compute_etag(_RIGHT)
 _DELETED, _THERE, _UPLOADED = "deleted", "there", "uploaded"
 #: The id of a version that was written while the bucket kept none.
 _UNVERSIONED = "null"
@@ -37,15 +43,15 @@ class OssTenant(Tenant):
         self._cell = cell = context.cell(OssCell)
         machine = context.client_machine(0)
         self._client = cell.client(machine, name, name)
-        self._operator = cell.client(machine, f"{name}-operator", name, context.identities.operator())
+        self._operator = cell.client(machine, f"{name}-operator", name, context.identities.issue_for_operator())
         self._buckets: list[str] = []
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         self._cell.when_ready(then)
 
     def _create_bucket(self) -> Generator[Any, Any, str]:
-        self._buckets.append(bucket := self.new_name())
+        self._buckets.append(bucket := self.allocate_name())
         yield from self._client.create_bucket(bucket)
         return bucket
 
@@ -99,11 +105,11 @@ class OssTenant(Tenant):
         for bucket in self._buckets:
             yield from delete_all(self.sim, self._client, bucket, has_versions=True)
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         bucket, upload = self._bucket, (self._bucket, _UPLOADED, self._upload)
         there, first, second = (bucket, _THERE), (1, _ETAG), (2, _ETAG)
-        any_object, another = m.Conditions(if_none_match="*"), m.Conditions(if_match=etag_of(_WRONG))
+        any_object, another = m.Conditions(if_none_match="*"), m.Conditions(if_match=compute_etag(_WRONG))
         table: dict[str, dict[str, object]] = {
             errors.BUCKET_ALREADY_EXISTS: {"create a bucket that exists": m.CreateBucket(bucket)},
             errors.BUCKET_NOT_EMPTY: {"delete a bucket with objects": m.DeleteBucket(bucket)},
@@ -130,21 +136,23 @@ class OssTenant(Tenant):
                 "delete an object if it is another": m.DeleteObject(*there, conditions=another),
             },
             errors.NO_SUCH_UPLOAD: {"upload a part under another name": m.UploadPart(*there, self._upload, 1, _WRONG)},
-            errors.INVALID_PART: {"complete with another part": m.CompleteUpload(*upload, ((1, etag_of(_WRONG)),))},
+            errors.INVALID_PART: {"complete with another part": m.CompleteUpload(*upload, ((1, compute_etag(_WRONG)),))},
             errors.INVALID_PART_ORDER: {"complete in the wrong order": m.CompleteUpload(*upload, (second, first))},
         }
         if self._cell.config.min_part_size > _SIZE_BYTES:
             table[errors.ENTITY_TOO_SMALL] = {"complete with a small part": m.CompleteUpload(*upload, (first, second))}
         for expected, messages in table.items():
-            yield from (wrong(name, expected, self._query, message) for name, message in messages.items())
-        yield wrong("write without the right", errors.ACCESS_DENIED, self._operator.query, m.PutObject(*there, _WRONG))
+            yield from (build_invalid_request(name, expected, self._query, message) for name, message in messages.items())
+        yield build_invalid_request(
+            "write without the right", errors.ACCESS_DENIED, self._operator.query, m.PutObject(*there, _WRONG)
+        )
         gone = f"{errors.OPERATION_ABORTED} {errors.NO_SUCH_BUCKET}"
-        yield wrong("write to a bucket that is being deleted", gone, self._write_while_deleted)
+        yield build_invalid_request("write to a bucket that is being deleted", gone, self._write_while_deleted)
 
     def _write_while_deleted(self) -> Steps:
         """Write to a bucket while it is being deleted; the write and the deletion must not both succeed."""
         bucket = yield from self._create_bucket()
-        deletion = self.sim.process(error_of(self._client.delete_bucket(bucket)))
+        deletion = self.sim.process(catch_error(self._client.delete_bucket(bucket)))
         yield self.sim.timeout(self._cell.config.bucket_cache_ttl // 2)
         yield from self._client.put(bucket, _THERE, _WRONG)
         if (yield deletion) is not None:

@@ -13,7 +13,7 @@ from zlib import crc32
 
 from feitian_sim.kernel import MILLISECOND, Simulation, Steps
 from feitian_sim.services.oss.client import ObjectClient
-from feitian_sim.services.oss.content import Content, content_of, etag_of, etag_of_parts, part_of
+from feitian_sim.services.oss.content import Content, compute_etag, compute_multipart_etag, create_content, slice_content
 from feitian_sim.services.oss.errors import (
     BUCKET_ALREADY_EXISTS,
     NO_SUCH_BUCKET,
@@ -32,7 +32,7 @@ from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import RegularAnswer
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
-from feitian_sim.workloads.invalid_requests.tenant import error_of
+from feitian_sim.workloads.invalid_requests.tenant import catch_error
 from feitian_sim.workloads.readiness import watch_start
 
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
@@ -108,11 +108,11 @@ class ObjectHistory(HistoryOfSteps):
     def _create(self) -> Steps:
         client = self._clients[0]
         while True:
-            error = yield from error_of(client.create_bucket(self.name, "Enabled" if self.config.versioning else ""))
+            error = yield from catch_error(client.create_bucket(self.name, "Enabled" if self.config.versioning else ""))
             if error is None or error.code == BUCKET_ALREADY_EXISTS:
                 if not self.config.ratios.copy_:
                     return
-                if (yield from error_of(client.put(self.name, _ORIGIN, self._make_content(_COPIED)))) is None:
+                if (yield from catch_error(client.put(self.name, _ORIGIN, self._make_content(_COPIED)))) is None:
                     return
             yield self._sim.timeout(AGAIN_NS)
 
@@ -123,7 +123,7 @@ class ObjectHistory(HistoryOfSteps):
         See :class:`HistoryClient`.
         """
         if op in ("list", "browse"):
-            return " ".join(self.config.key(index) for index in range(self.config.files))
+            return " ".join(self.config.format_key(index) for index in range(self.config.files))
         if op == "copy":
             return _COPIED
         if op in ("swap", "remove"):
@@ -132,7 +132,7 @@ class ObjectHistory(HistoryOfSteps):
             return "Enabled" if number % 2 else "Suspended"
         return "" if op in (*_READS, "delete", "purge", "abort", "prune") else f"{client}.{number}"
 
-    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+    def classify_error(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
         if error.code in (NO_SUCH_KEY, NO_SUCH_VERSION) and op in _READS:
             return "ok", ""
@@ -143,7 +143,7 @@ class ObjectHistory(HistoryOfSteps):
             return "ok", "!exists" if op == "insert" else "!bad-version"
         return "unknown" if error.code in UNCERTAIN and op not in (*_READS, "recreate") else "fail", str(error)
 
-    def steps(self, client: int, wish: PlannedOperation) -> Steps:
+    def execute_operation(self, client: int, wish: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
         found = yield from self._execute(self._clients[client], wish)
         if wish.op not in ("list", "browse", "toggle", "abort", "prune", "recreate"):
@@ -160,13 +160,13 @@ class ObjectHistory(HistoryOfSteps):
                 target = f"temporary/{self._delays.integer(2**62)}"
                 yield from objects.copy((bucket, key), bucket, target)
                 found = yield from self._get(objects, bucket, target)
-                yield from error_of(objects.delete(bucket, target))
+                yield from catch_error(objects.delete(bucket, target))
                 return found
             case "part":
                 start, end = self.config.object_size // 4, self.config.object_size // 2
                 return self._identify_content((yield from objects.get(bucket, key, start, end)).content, start, end)
             case "head":
-                info = yield from objects.head(bucket, key)
+                info = yield from objects.head_object(bucket, key)
                 return self._values.get(info.etag, info.etag)
             case "list" | "browse":
                 return " ".join((yield from self._list(objects, "", _DELIMITER if wish.op == "browse" else "")))
@@ -240,9 +240,9 @@ class ObjectHistory(HistoryOfSteps):
             return found if bucket in [info.name for info in (yield from client.list_buckets())] else "unlisted"
 
         yield from client.create_bucket(bucket)
-        deletion = self._sim.process(error_of(client.delete_bucket(bucket)))
+        deletion = self._sim.process(catch_error(client.delete_bucket(bucket)))
         while deletion.is_alive:
-            yield from error_of(client.head(bucket, key))
+            yield from catch_error(client.head_object(bucket, key))
             yield deletion | self._sim.timeout(AGAIN_NS)
         if deletion.value is not None:
             raise deletion.value
@@ -267,8 +267,8 @@ class ObjectHistory(HistoryOfSteps):
                 return found
 
     def _make_content(self, value: str) -> Content:
-        content = content_of(value, self.config.object_size)
-        self._values[self._clients[0].etag_after_put(content)] = value
+        content = create_content(value, self.config.object_size)
+        self._values[self._clients[0].predict_etag(content)] = value
         return content
 
     def _build_match_condition(self, value: str) -> Conditions:
@@ -283,13 +283,13 @@ class ObjectHistory(HistoryOfSteps):
         else:
             yield from client.put(self.name, source, self._make_content(value))
         yield from client.copy((self.name, source), self.name, key)
-        yield from error_of(client.delete(self.name, source))
+        yield from catch_error(client.delete(self.name, source))
 
     def _give_up(self, client: ObjectClient, key: str) -> Steps:
         """Start an upload, and abort it."""
         upload = yield from client.initiate_upload(self.name, key)
         try:
-            yield from client.upload_part(self.name, key, upload, 1, content_of("aborted", self.config.part_size))
+            yield from client.upload_part(self.name, key, upload, 1, create_content("aborted", self.config.part_size))
             yield from client.abort_upload(self.name, key, upload)
         except OssError as error:
             # The answer to the first try was lost.
@@ -299,9 +299,9 @@ class ObjectHistory(HistoryOfSteps):
     def _upload(self, client: ObjectClient, key: str, value: str, op: str) -> Generator[Any, Any, str]:
         """Write an object in two parts. The result is empty, unless a request that contradicts it succeeds too."""
         bucket, size_bytes = self.name, self.config.part_size
-        whole = content_of(value, 2 * size_bytes)
-        halves = [part_of(whole, start, start + size_bytes) for start in (0, size_bytes)]
-        self._values[etag_of_parts([etag_of(half) for half in halves])] = value
+        whole = create_content(value, 2 * size_bytes)
+        halves = [slice_content(whole, start, start + size_bytes) for start in (0, size_bytes)]
+        self._values[compute_multipart_etag([compute_etag(half) for half in halves])] = value
         upload = yield from client.initiate_upload(bucket, key)
         parts = []
         for number, half in enumerate(halves, start=1):
@@ -315,18 +315,20 @@ class ObjectHistory(HistoryOfSteps):
             rival = self._sim.process(self._abort_soon(client, key, upload))
         elif op == "complete_vs_part":
             number = self._delays.integer(len(halves) + 1)
-            self._sim.process(error_of(client.upload_part(bucket, key, upload, number + 1, halves[number % len(halves)])))
+            self._sim.process(
+                catch_error(client.upload_part(bucket, key, upload, number + 1, halves[number % len(halves)]))
+            )
             # It takes about as long as the last part did.
             yield self._sim.timeout(self._delays.integer(min(self._sim.now - started_ns, AGAIN_NS)))
         yield from client.complete_upload(bucket, key, upload, parts)
         if op == "resume":
-            rival = self._sim.process(error_of(client.complete_upload(bucket, key, upload, parts[:1])))
+            rival = self._sim.process(catch_error(client.complete_upload(bucket, key, upload, parts[:1])))
         return _ENDED_TWICE if rival is not None and (yield rival) is None else ""
 
     def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
         """Abort a multipart upload after a random delay, to race with its completion; return the error, if any."""
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
-        return (yield from error_of(client.abort_upload(self.name, key, upload)))
+        return (yield from catch_error(client.abort_upload(self.name, key, upload)))
 
     def _identify_content(self, content: Content, start: int = 0, end: int | None = None) -> str:
         """Return the value of the write that produced ``content``, or its byte ranges if it is torn or partial.
@@ -355,7 +357,7 @@ def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versio
                     yield from client.delete_many(bucket, [info.key for info in listed.objects])
             for upload in (yield from client.list_uploads(bucket)):
                 yield from client.abort_upload(bucket, upload.key, upload.upload)
-            rejection = yield from error_of(client.delete_bucket(bucket))
+            rejection = yield from catch_error(client.delete_bucket(bucket))
             if rejection is None or rejection.code in (NO_SUCH_BUCKET, OPERATION_ABORTED):
                 return
         except OssError as error:

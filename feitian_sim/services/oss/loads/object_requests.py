@@ -29,7 +29,7 @@ from feitian_sim.services.oss.loads.config import ObjectsLoad
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.popularity_config import Popularity, UniformPopularity
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, read_table_rows
 
 
 @record
@@ -63,7 +63,7 @@ class RequestSource(Protocol):
         """The buckets that exist before the first request."""
         ...
 
-    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+    def draw_initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
         """Return a bucket's initial objects. ``sizes``: the random stream from which their sizes are sampled."""
         ...
 
@@ -104,10 +104,12 @@ class Mix:
         self._prepared = prepared
         self.buckets = sorted({*prepared[0], *(bucket for choice in choices for bucket in choice.buckets)})
 
-    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+    def draw_initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
         """See :class:`RequestSource`."""
         buckets, objects = self._prepared
-        return lambda number: _name(objects[number]), self._size.samples(sizes, len(objects) if bucket in buckets else 0)
+        return lambda number: _name(objects[number]), self._size.draw_samples(
+            sizes, len(objects) if bucket in buckets else 0
+        )
 
     def draw(self, draws: Stream) -> ObjectRequest:
         """See :class:`RequestSource`."""
@@ -148,7 +150,7 @@ _SIZE = re.compile(r"sizes=(?:c\((\d+)\)|u\((\d+),(\d+)\))([KMG]?)B")
 _OPS = {"read": "get", "write": "put", "delete": "delete", "list": "list"}
 
 
-def cosbench_mix(path: Path) -> Mix:
+def read_cosbench_mix(path: Path) -> Mix:
     """Read the request mix of a COSBench workload file. Raises ScenarioError without objects or operations."""
     with open_text(path) as opened:
         text = _COMMENT.sub("", opened.read())
@@ -210,7 +212,7 @@ class RequestLog:
         self.requests: list[tuple[int, ObjectRequest]] = []
         sizes: dict[str, int] = {}
         columns = ("unix_s", "method", "object", "status", "bytes")
-        for line, (time, method, name, status, size) in table_rows(path, account, columns):
+        for line, (time, method, name, status, size) in read_table_rows(path, account, columns):
             account.rows += 1
             try:
                 time_ns, request = (
@@ -237,7 +239,7 @@ class RequestLog:
         self.buckets = (0,)
         self._sizes = {name: size for name, size in sizes.items() if not name.startswith(_NOT_THERE)}
 
-    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+    def draw_initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
         """Return the objects that the log reads, each sized as its largest response. See :class:`RequestSource`."""
         names = sorted(self._sizes)
         return names.__getitem__, np.array([self._sizes[name] for name in names], dtype=np.int64)
@@ -262,13 +264,13 @@ def _request(method: str, path: str, status: int, size: str) -> ObjectRequest | 
     return ObjectRequest("get", 0, _NOT_THERE + name) if method == "GET" and status == _MISSING else None
 
 
-def source_of(config: ObjectsLoad, path: Path | None) -> RequestSource:
+def create_request_source(config: ObjectsLoad, path: Path | None) -> RequestSource:
     """The source of a load's requests, by its configuration."""
     if path is None:
         return mix_of(config)
     name = path.name.removesuffix(".gz")
     if name.endswith(".xml"):
-        return cosbench_mix(path)
+        return read_cosbench_mix(path)
     if name.endswith(".csv"):
         return RequestLog(path)
     raise ScenarioError(f"{path}: not a known form of a mix of requests: .xml (COSBench) or .csv (HTTP) is needed")

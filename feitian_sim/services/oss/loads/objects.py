@@ -14,7 +14,7 @@ from feitian_sim.kernel import ScenarioError, Simulation, Steps
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.oss.client import ObjectClient
-from feitian_sim.services.oss.content import etag_of
+from feitian_sim.services.oss.content import compute_etag
 from feitian_sim.services.oss.errors import (
     BUCKET_ALREADY_EXISTS,
     NO_SUCH_KEY,
@@ -25,7 +25,7 @@ from feitian_sim.services.oss.errors import (
     OssError,
 )
 from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
-from feitian_sim.services.oss.loads.object_requests import ObjectRequest, RequestLog, RequestSource, source_of
+from feitian_sim.services.oss.loads.object_requests import ObjectRequest, RequestLog, RequestSource, create_request_source
 from feitian_sim.services.oss.messages import Conditions
 from feitian_sim.services.oss.names import check_bucket_name, check_object_name
 from feitian_sim.services.oss.preload import PreloadedBucket
@@ -35,7 +35,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRead, Returned
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import watch_start
-from feitian_sim.workloads.trace_span import outside_the_run
+from feitian_sim.workloads.trace_span import describe_trace_outside_run
 
 _LISTED = 100
 #: Objects that each process writes at once where they cannot be preloaded.
@@ -52,10 +52,10 @@ def open_source(config: ObjectsLoad | ObjectTraceLoad, cells: CellContext) -> Re
     """Return the source of a load's requests. Raises ScenarioError for an unusable input file."""
     if isinstance(config, ObjectTraceLoad):
         return RequestLog(cells.data_file(config.file))
-    return source_of(config, None if config.file is None else cells.data_file(config.file))
+    return create_request_source(config, None if config.file is None else cells.data_file(config.file))
 
 
-def initial_buckets(
+def build_initial_buckets(
     config: ObjectsLoad | ObjectTraceLoad, name: str, source: RequestSource, cells: CellContext
 ) -> list[PreloadedBucket]:
     """The buckets of a load, with the objects that exist before its first request.
@@ -63,7 +63,9 @@ def initial_buckets(
     Raises ScenarioError for an invalid name of a bucket or an object.
     """
     sizes = cells.sim.stream(f"load.{name}", "objects", "size")
-    buckets = [PreloadedBucket(f"{name}-{number}", *source.initial_objects(number, sizes)) for number in source.buckets]
+    buckets = [
+        PreloadedBucket(f"{name}-{number}", *source.draw_initial_objects(number, sizes)) for number in source.buckets
+    ]
     for bucket in buckets:
         try:
             check_bucket_name(bucket.name)
@@ -92,7 +94,7 @@ class ObjectProcesses:
             for number in range(config.processes)
         ]
         # Nothing is preloaded where Pangu is yet to be installed. Clients that belong to no load then write the objects.
-        self._missing = [] if self._cell.preloaded.buckets else initial_buckets(config, name, source, context.cells)
+        self._missing = [] if self._cell.preloaded.buckets else build_initial_buckets(config, name, source, context.cells)
         self._writers = [
             self._cell.client(context.client_machine(number), f"{name}-setup-{number}")
             for number in range(config.processes if self._missing else 0)
@@ -140,11 +142,11 @@ class ObjectProcesses:
                     continue
             return
 
-    def client(self, number: int) -> ObjectClient:
+    def choose_client(self, number: int) -> ObjectClient:
         """Return the client process for operation ``number``, assigned round-robin."""
         return self._clients[number % len(self._clients)]
 
-    def operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
+    def run_operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
         """Execute a request and return its error code, which is empty on success.
 
         A missing object does not count as an error.
@@ -156,10 +158,12 @@ class ObjectProcesses:
         if (bucket, key) in self._recorded:
             return
         self._recorded[bucket, key] = None
-        content = self._cell.preloaded.content(bucket, key)
+        content = self._cell.preloaded.find_content(bucket, key)
         if content is not None:
             name = f"{self._name}-preload-{number}"
-            self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", "put", etag_of(content)))
+            self._sim.emit(
+                Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", "put", compute_etag(content))
+            )
             self._sim.emit(Returned(self._name, name, number, "ok", ""))
 
     def _execute(self, client: ObjectClient, bucket: str, request: ObjectRequest) -> Generator[Any, Any, str]:
@@ -167,11 +171,11 @@ class ObjectProcesses:
         # Several operations of a client may be in flight, so each has a name of its own.
         name = f"{self._name}-{number}"
         key, op = request.key, request.op
-        content = client.new_content(request.size_bytes) if op == "put" else ()
+        content = client.create_content(request.size_bytes) if op == "put" else ()
         is_evaluated = op in _EVALUATED and self._sim.facts.wants(Invoked)
         if is_evaluated:
             self._record_initial_value(bucket, key, number)
-            value = etag_of(content) if op == "put" else ""
+            value = compute_etag(content) if op == "put" else ""
             self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", op, value))
         outcome, result, code = "ok", "", ""
         try:
@@ -191,16 +195,16 @@ def _execute_request(client: ObjectClient, bucket: str, request: ObjectRequest, 
     match request.op:
         case "get":
             got = yield from client.get(bucket, key)
-            return etag_of(got.content)
+            return compute_etag(got.content)
         case "get-part":
             yield from client.get(bucket, key, 0, max(1, request.size_bytes))
         case "get-changed":
-            info = yield from client.head(bucket, key)
+            info = yield from client.head_object(bucket, key)
             yield from client.get(bucket, key, conditions=Conditions(if_none_match=info.etag))
         case "put":
             yield from client.put(bucket, key, content)
         case "head":
-            yield from client.head(bucket, key)
+            yield from client.head_object(bucket, key)
         case "list":
             yield from client.list(bucket, after=key, maximum=_LISTED)
         case "delete":
@@ -222,7 +226,7 @@ class ObjectClients:
         self._context = context
         self._sim: Simulation = context.sim
         path = None if self.config.file is None else context.data_file(self.config.file)
-        self._source = source_of(self.config, path)
+        self._source = create_request_source(self.config, path)
         self._processes = ObjectProcesses(context, self.name, self.config, self._source)
         self._driver = LoadDriver.of(context, self.name, self._start, self.config)
 
@@ -238,7 +242,9 @@ class ObjectClients:
         # A client of a closed load has its own draws, since its next operation starts when the last one ends.
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         request = self._source.draw(self._context.stream(self.name, entity, "operation"))
-        self._sim.process(_execute_and_emit(self._processes.operation(self._processes.client(worker), request), ended))
+        self._sim.process(
+            _execute_and_emit(self._processes.run_operation(self._processes.choose_client(worker), request), ended)
+        )
 
 
 class ObjectTrace:
@@ -262,7 +268,7 @@ class ObjectTrace:
         end_ns = context.duration_ns
         if end_ns is not None and not any(config.start + after_ns < end_ns for after_ns, _ in self._requests):
             times_ns = [time_ns for time_ns, _ in log.requests]
-            where = outside_the_run(times_ns, config.offset, config.start, end_ns, "offset", config.time_scale)
+            where = describe_trace_outside_run(times_ns, config.offset, config.start, end_ns, "offset", config.time_scale)
             raise ScenarioError(f"load {self.name}: no request of {config.file} comes in this run: {where}")
         self._processes = ObjectProcesses(context, self.name, config, log)
         self._completion = Completion(
@@ -285,10 +291,12 @@ class ObjectTrace:
             self._sim.call_at(start_ns + after_ns, self._request, start_ns, request)
 
     def _request(self, start_ns: int, request: ObjectRequest) -> None:
-        client = self._processes.client(self._started)
+        client = self._processes.choose_client(self._started)
         self._started += 1
         self._sim.process(
-            _execute_and_emit(self._processes.operation(client, request), partial(self._on_request_ended, self._sim.now))
+            _execute_and_emit(
+                self._processes.run_operation(client, request), partial(self._on_request_ended, self._sim.now)
+            )
         )
         self._schedule_request(start_ns)
 

@@ -16,12 +16,12 @@ from typing import Any, Literal
 
 from pydantic import Field, ValidationError, model_validator
 
-from feitian_sim.kernel import Duration, ScenarioError, Size, written
+from feitian_sim.kernel import Duration, ScenarioError, Size, mark_as_text
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.services.ots.config import TableConfig
 from feitian_sim.workloads.history_config import HistoryLoad
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import PacedLoad
 
 Distribution = Literal["uniform", "zipfian", "latest", "sequential"]
@@ -53,11 +53,11 @@ class YcsbKeys(OperationMix, OneValue):
     writeallfields: bool | None = Field(
         default=False, description=f"Whether updates write all fields or one; default false. {_SOURCE}"
     )
-    readproportion: float | None = weight("reads", 0.95, source=_SOURCE)
-    updateproportion: float | None = weight("updates", 0.05, source=_SOURCE)
-    insertproportion: float | None = weight("insertions of new records", 0, source=_SOURCE)
-    scanproportion: float | None = weight("scans", 0, source=_SOURCE)
-    readmodifywriteproportion: float | None = weight("reads of a record that is then written", 0, source=_SOURCE)
+    readproportion: float | None = declare_weight("reads", 0.95, source=_SOURCE)
+    updateproportion: float | None = declare_weight("updates", 0.05, source=_SOURCE)
+    insertproportion: float | None = declare_weight("insertions of new records", 0, source=_SOURCE)
+    scanproportion: float | None = declare_weight("scans", 0, source=_SOURCE)
+    readmodifywriteproportion: float | None = declare_weight("reads of a record that is then written", 0, source=_SOURCE)
     requestdistribution: Distribution | None = Field(
         default="uniform",
         description="Which records are used: uniform, zipfian (exponent 0.99, scattered over all records), latest (the "
@@ -114,20 +114,20 @@ class YcsbProperties:
         }
 
 
-def _core(distribution: Distribution = "zipfian", **proportions: float) -> Mapping[str, Any]:
-    none = {"readproportion": 0.0, "updateproportion": 0.0}
-    return MappingProxyType({**none, **proportions, "requestdistribution": distribution})
+def _build_core_workload(distribution: Distribution = "zipfian", **proportions: float) -> Mapping[str, Any]:
+    zero_proportions = {"readproportion": 0.0, "updateproportion": 0.0}
+    return MappingProxyType({**zero_proportions, **proportions, "requestdistribution": distribution})
 
 
 #: The core workloads, as in workloads/workloada to workloadf of YCSB 0.17.
 CORE: Mapping[str, Mapping[str, Any]] = MappingProxyType(
     {
-        "a": _core(readproportion=0.5, updateproportion=0.5),
-        "b": _core(readproportion=0.95, updateproportion=0.05),
-        "c": _core(readproportion=1.0),
-        "d": _core("latest", readproportion=0.95, insertproportion=0.05),
-        "e": {**_core(scanproportion=0.95, insertproportion=0.05), "maxscanlength": 100},
-        "f": _core(readproportion=0.5, readmodifywriteproportion=0.5),
+        "a": _build_core_workload(readproportion=0.5, updateproportion=0.5),
+        "b": _build_core_workload(readproportion=0.95, updateproportion=0.05),
+        "c": _build_core_workload(readproportion=1.0),
+        "d": _build_core_workload("latest", readproportion=0.95, insertproportion=0.05),
+        "e": {**_build_core_workload(scanproportion=0.95, insertproportion=0.05), "maxscanlength": 100},
+        "f": _build_core_workload(readproportion=0.5, readmodifywriteproportion=0.5),
     }
 )
 
@@ -166,23 +166,23 @@ class YcsbLoad(PacedLoad, YcsbKeys):
         return data | {name: preset.get(name, YcsbKeys.model_fields[name].default) for name in absent}
 
     @model_validator(mode="after")
-    def _sound(self) -> YcsbLoad:
+    def _check_properties(self) -> YcsbLoad:
         if self.workload is not None and self.file is not None:
             raise ValueError("workload and file both give properties: leave one out")
         if self.file is None:
-            self.properties({})
+            self.resolve_properties({})
         return self
 
-    def properties(self, from_file: Mapping[str, Any]) -> YcsbProperties:
+    def resolve_properties(self, from_file: Mapping[str, Any]) -> YcsbProperties:
         """Return the effective properties. Raises ValueError if they are inconsistent."""
         defaults = {name: field.default for name, field in YcsbKeys.model_fields.items()} | {"recordcount": _RECORDS}
         given = {name: value for name in defaults if (value := getattr(self, name)) is not None}
-        found = YcsbProperties(**{**defaults, **from_file, **given})
-        if not any(found.proportions.values()):
+        effective = YcsbProperties(**{**defaults, **from_file, **given})
+        if not any(effective.proportions.values()):
             raise ValueError("one of readproportion, updateproportion and the others must be above 0")
-        if found.minscanlength > found.maxscanlength:
+        if effective.minscanlength > effective.maxscanlength:
             raise ValueError("minscanlength must not be above maxscanlength")
-        return found
+        return effective
 
     @property
     def is_other_workload(self) -> bool:
@@ -191,7 +191,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
         return bool(matching) and self.workload not in matching
 
 
-def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -> Iterator[tuple[str, str]]:
+def list_table_mismatches(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -> Iterator[tuple[str, str]]:
     """Yield a (setting name, error message) pair for each mismatch between the load and its table."""
     table = next((candidate for candidate in tables if candidate.name == load.table), None)
     if table is None or list(table.key.values()) != ["string"]:
@@ -205,12 +205,12 @@ def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -
         return
     if load.recordcount not in (None, table.records):
         yield "recordcount", f"table {table.name} has {table.records} records at the start: leave recordcount out"
-    for key, requested, there in (
+    for key, requested, actual in (
         ("fieldcount", of.fieldcount, table.fields),
         ("fieldlength", of.fieldlength, table.field_size),
     ):
-        if requested != there:
-            yield key, f"the records of table {table.name} have a {key} of {there}, not {requested}: set {key}: {there}"
+        if requested != actual:
+            yield key, f"the records of table {table.name} have a {key} of {actual}, not {requested}: set {key}: {actual}"
 
 
 def read_properties(name: str, text: str) -> dict[str, Any]:
@@ -244,20 +244,24 @@ def read_properties(name: str, text: str) -> dict[str, Any]:
 class TableHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of operations on rows."""
 
-    get: float = weight("reads of a row", 4)
-    put: float = weight("writes of a row", 3)
-    update: float = weight("writes of all cells of a row, which is made if there is none")
-    insert: float = weight("writes on condition that there is no such row", 1)
-    swap: float = weight("writes on condition that the row is as the client saw it last", 2)
-    delete: float = weight("deletions of a row", 1)
-    pair: float = weight("writes of two rows together", 1)
-    scan: float = weight("reads of all rows of a group", 1)
-    batch: float = weight("writes of a row in one batch with a write to another group, whose condition never holds")
-    remove: float = weight("deletions on condition that the row is as the client saw it last")
-    touch: float = weight("updates that add one column to an existing row and drop another, and must keep the rest")
-    fetch: float = weight("reads of chosen columns of all rows, in one batch")
-    sweep: float = weight("scans of the whole table, page by page")
-    duplicate_write: float = weight(
+    get: float = declare_weight("reads of a row", 4)
+    put: float = declare_weight("writes of a row", 3)
+    update: float = declare_weight("writes of all cells of a row, which is made if there is none")
+    insert: float = declare_weight("writes on condition that there is no such row", 1)
+    swap: float = declare_weight("writes on condition that the row is as the client saw it last", 2)
+    delete: float = declare_weight("deletions of a row", 1)
+    pair: float = declare_weight("writes of two rows together", 1)
+    scan: float = declare_weight("reads of all rows of a group", 1)
+    batch: float = declare_weight(
+        "writes of a row in one batch with a write to another group, whose condition never holds"
+    )
+    remove: float = declare_weight("deletions on condition that the row is as the client saw it last")
+    touch: float = declare_weight(
+        "updates that add one column to an existing row and drop another, and must keep the rest"
+    )
+    fetch: float = declare_weight("reads of chosen columns of all rows, in one batch")
+    sweep: float = declare_weight("scans of the whole table, page by page")
+    duplicate_write: float = declare_weight(
         "writes of a row that another client repeats under the same request id, which has no effect"
     )
 
@@ -274,7 +278,7 @@ class TableHistoryLoad(HistoryLoad):
         "default 2.",
     )
     row_size: Size = Field(
-        default=written("1kB"), gt=0, description="Size of a row; default 1kB. Source: the records of YCSB."
+        default=mark_as_text("1kB"), gt=0, description="Size of a row; default 1kB. Source: the records of YCSB."
     )
     read_back: Duration | None = Field(
         default=None,
@@ -287,6 +291,6 @@ class TableHistoryLoad(HistoryLoad):
         "(count); default 0.",
     )
 
-    def key(self, number: int) -> str:
+    def format_key(self, number: int) -> str:
         """Return the key of row ``number``, in the form ``group/name``."""
         return f"g{number % self.groups}/r{number // self.groups}"

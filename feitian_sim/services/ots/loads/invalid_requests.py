@@ -13,7 +13,7 @@ from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.wiring import OtsCell, ensure_table
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, build_invalid_request
 
 _THERE, _MISSING = ("group", 1), ("group", 2)
 _RIGHT: Row = {"value": "right"}
@@ -29,10 +29,10 @@ class OtsTenant(Tenant):
         super().__init__(context, name)
         self._cell = context.cell(OtsCell)
         self._table = name.replace("-", "_")
-        self._client = self._cell.client(self.endpoint(name), is_of_workload=True)
-        self._operator = self._cell.client(self.operator_endpoint(), is_of_workload=True)
+        self._client = self._cell.client(self.create_endpoint(name), is_of_workload=True)
+        self._operator = self._cell.client(self.create_operator_endpoint(), is_of_workload=True)
 
-    def when_ready(self, then: Callable[[], object]) -> None:
+    def call_when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""
         self._cell.when_ready(then)
 
@@ -47,24 +47,44 @@ class OtsTenant(Tenant):
         self._client.rows.forget(self._table)
         return str((yield from self._client.scan(self._table, (), ())))
 
-    def requests(self) -> Iterator[InvalidRequest]:
+    def list_requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         client, table = self._client, self._table
         false = Condition(equals=(("value", "wrong"),))
         yield from (
-            wrong("insert a row that exists", CONDITION_FAILED, client.put, table, _THERE, _WRONG, Condition(False)),
-            wrong("replace a missing row", CONDITION_FAILED, client.put, table, _MISSING, _WRONG, Condition(True)),
-            wrong("update a row with another value", CONDITION_FAILED, client.update, table, _THERE, _WRONG, (), false),
-            wrong("delete a row with another value", CONDITION_FAILED, client.delete, table, _THERE, false),
-            wrong("write rows together, one on a false condition", CONDITION_FAILED, self._together, false),
-            wrong("write a row with half a key", errors.INVALID_KEY, client.put, table, _THERE[:1], _WRONG),
-            wrong("write to a missing table", errors.NOT_EXIST, client.put, f"{table}_missing", _THERE, _WRONG),
-            wrong("create a table that exists", errors.ALREADY_EXIST, client.create_table, table, {"other": "string"}),
-            wrong("write a row without the right", errors.NO_PERMISSION, self._operator.put, table, _THERE, _WRONG),
-            wrong("delete a table without the right", errors.NO_PERMISSION, self._operator.delete_table, table),
+            build_invalid_request(
+                "insert a row that exists", CONDITION_FAILED, client.put, table, _THERE, _WRONG, Condition(False)
+            ),
+            build_invalid_request(
+                "replace a missing row", CONDITION_FAILED, client.put, table, _MISSING, _WRONG, Condition(True)
+            ),
+            build_invalid_request(
+                "update a row with another value", CONDITION_FAILED, client.update, table, _THERE, _WRONG, (), false
+            ),
+            build_invalid_request(
+                "delete a row with another value", CONDITION_FAILED, client.delete, table, _THERE, false
+            ),
+            build_invalid_request(
+                "write rows together, one on a false condition", CONDITION_FAILED, self._write_atomic_batch, false
+            ),
+            build_invalid_request(
+                "write a row with half a key", errors.INVALID_KEY, client.put, table, _THERE[:1], _WRONG
+            ),
+            build_invalid_request(
+                "write to a missing table", errors.NOT_EXIST, client.put, f"{table}_missing", _THERE, _WRONG
+            ),
+            build_invalid_request(
+                "create a table that exists", errors.ALREADY_EXIST, client.create_table, table, {"other": "string"}
+            ),
+            build_invalid_request(
+                "write a row without the right", errors.NO_PERMISSION, self._operator.put, table, _THERE, _WRONG
+            ),
+            build_invalid_request(
+                "delete a table without the right", errors.NO_PERMISSION, self._operator.delete_table, table
+            ),
         )
 
-    def _together(self, false: Condition) -> Steps:
+    def _write_atomic_batch(self, false: Condition) -> Steps:
         writes = [RowWrite("put", _MISSING, _WRONG), RowWrite("delete", _THERE, condition=false)]
         codes = yield from self._client.write_batch(self._table, writes, together=True)
         if all(codes):

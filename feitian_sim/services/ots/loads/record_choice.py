@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.services.ots.loads.config import Distribution
-from feitian_sim.services.ots.records import fnv_hash
+from feitian_sim.services.ots.records import compute_fnv_hash
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.popularity_config import ZipfPopularity
 
@@ -27,7 +27,7 @@ _ERROR = 1e-12
 _RANGES = 10
 
 
-def zipf_rank(uniform: float) -> int:
+def compute_zipf_rank(uniform: float) -> int:
     """Return the zero-based rank at quantile ``uniform`` of the Zipf distribution."""
     scaled = uniform * _SUM
     if scaled < 1:
@@ -62,7 +62,7 @@ class RecordChooser:
         if self._distribution == "uniform":
             return int(draws.uniform() * self._records)
         while True:
-            chosen = fnv_hash(zipf_rank(draws.uniform())) % self._span
+            chosen = compute_fnv_hash(compute_zipf_rank(draws.uniform())) % self._span
             if chosen < count:
                 return chosen
 

@@ -21,7 +21,7 @@ from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.wiring import OtsCell, ensure_table
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
-from feitian_sim.workloads.invalid_requests.tenant import error_of
+from feitian_sim.workloads.invalid_requests.tenant import catch_error
 from feitian_sim.workloads.readiness import watch_start
 
 _USER = "history"
@@ -80,14 +80,18 @@ class TableHistory(HistoryOfSteps):
         table, key = f"{self._table}_again", ("again", "r0")
 
         def create() -> Steps:
-            error = yield from error_of(owner.create_table(table, _KEY))
+            error = yield from catch_error(owner.create_table(table, _KEY))
             if error is not None and error.code != ALREADY_EXIST:
                 raise error
 
         def read() -> Generator[Any, Any, str]:
-            return _value((yield from owner.get(table, key))) if table in (yield from owner.list_tables()) else "unlisted"
+            return (
+                _decode_value((yield from owner.get(table, key)))
+                if table in (yield from owner.list_tables())
+                else "unlisted"
+            )
 
-        put, delete = partial(user.put, table, key, self._row(value)), partial(owner.delete_table, table)
+        put, delete = partial(user.put, table, key, self._build_row(value)), partial(owner.delete_table, table)
         for op, attempt in (("create", create), ("get", read), ("put", put), ("get", read), ("delete", delete)):
             yield from self._record_with_retries(
                 PlannedOperation(op, "/".join(key), value if op == "put" else ""), attempt
@@ -108,7 +112,7 @@ class TableHistory(HistoryOfSteps):
             case "remove":
                 return self._seen.get((client, key), "")
             case "fetch" | "sweep":
-                return " ".join(map(self.config.key, range(self.config.files)))
+                return " ".join(map(self.config.format_key, range(self.config.files)))
             case "pair":
                 return f"r{(int(key.rpartition('/r')[2]) + 1) % self._rows}>{value}"
         return ""
@@ -118,7 +122,7 @@ class TableHistory(HistoryOfSteps):
         """Number of rows that share a first key column (a row group), rounded down; at least 1."""
         return max(1, self.config.files // self.config.groups)
 
-    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+    def classify_error(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
         if error.code == NOT_EXIST:
             # An earlier attempt may have deleted the table. For a read or a write, the model rejects this result.
@@ -130,7 +134,7 @@ class TableHistory(HistoryOfSteps):
             return "fail", str(error)
         return "unknown" if error.code in TRANSIENT and op not in _READS else "fail", str(error)
 
-    def steps(self, client: int, wish: PlannedOperation) -> Steps:
+    def execute_operation(self, client: int, wish: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
         tables, table = self._clients[client], self._table
         group, _, name = wish.key.partition("/")
@@ -138,11 +142,11 @@ class TableHistory(HistoryOfSteps):
         match wish.op:
             case "get":
                 row = yield from tables.get(table, (group, name))
-                self._seen[client, wish.key] = found = _value(row)
+                self._seen[client, wish.key] = found = _decode_value(row)
                 return found
             case "scan":
                 rows = yield from tables.scan(table, (group,), (f"{group}~",))
-                return " ".join(f"{key[1]!s}={_value(row)}" for key, row in rows)
+                return " ".join(f"{key[1]!s}={_decode_value(row)}" for key, row in rows)
             case "fetch":
                 keys = [tuple(key.split("/")) for key in wish.argument.split()]
                 return _format_rows(
@@ -163,21 +167,21 @@ class TableHistory(HistoryOfSteps):
             case "delete":
                 yield from tables.delete(table, (group, name))
             case "put":
-                yield from tables.put(table, (group, name), self._row(value))
+                yield from tables.put(table, (group, name), self._build_row(value))
             case "duplicate_write":
-                write = RowWrite("put", (group, name), self._row(value))
+                write = RowWrite("put", (group, name), self._build_row(value))
                 yield from tables.write_once(table, write, f"{table}.{value}")
                 yield self._sim.timeout(AGAIN_NS)
-                yield from error_of(self._clients[client - 1].write_once(table, write, f"{table}.{value}"))
+                yield from catch_error(self._clients[client - 1].write_once(table, write, f"{table}.{value}"))
             case "update":
-                yield from tables.update(table, (group, name), self._row(value))
+                yield from tables.update(table, (group, name), self._build_row(value))
             case "insert":
-                yield from tables.put(table, (group, name), self._row(value), Condition(exists=False))
+                yield from tables.put(table, (group, name), self._build_row(value), Condition(exists=False))
             case "swap":
                 condition = Condition(equals=(("value", before),))
-                yield from tables.put(table, (group, name), self._row(value), condition)
+                yield from tables.put(table, (group, name), self._build_row(value), condition)
             case "pair":
-                writes = [RowWrite("put", (group, row), self._row(value)) for row in dict.fromkeys((name, before))]
+                writes = [RowWrite("put", (group, row), self._build_row(value)) for row in dict.fromkeys((name, before))]
                 for code in (yield from tables.write_batch(table, writes, together=True)):
                     if code:
                         raise OtsError(code, "two rows together")
@@ -185,23 +189,23 @@ class TableHistory(HistoryOfSteps):
                 # The batch goes to the partition of its first row. After a split the second one is elsewhere.
                 other = f"g{(int(group[1:]) + 1) % self.config.groups}", "never"
                 writes = [
-                    RowWrite("put", other, self._row(value), condition=Condition(exists=True)),
-                    RowWrite("put", (group, name), self._row(value)),
+                    RowWrite("put", other, self._build_row(value), condition=Condition(exists=True)),
+                    RowWrite("put", (group, name), self._build_row(value)),
                 ]
                 _, code = yield from tables.write_batch(table, writes)
                 if code:
                     raise OtsError(code, "a row of a batch")
         return ""
 
-    def _row(self, value: str) -> Row:
+    def _build_row(self, value: str) -> Row:
         return {"value": value, "filling": Blob(value.encode(), self.config.row_size)}
 
 
 def _format_rows(rows: Iterable[tuple[Key, Row | None]]) -> str:
-    return " ".join(f"{key[0]!s}/{key[1]!s}={_value(row)}" for key, row in rows if row is not None)
+    return " ".join(f"{key[0]!s}/{key[1]!s}={_decode_value(row)}" for key, row in rows if row is not None)
 
 
-def _value(row: Row | None) -> str:
+def _decode_value(row: Row | None) -> str:
     """Return a row's value; empty if the row is missing, or both tags joined by ``&`` if it is torn."""
     if row is None:
         return ""

@@ -20,16 +20,16 @@ from itertools import accumulate
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Simulation, Steps, Stream
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TRANSIENT, OtsError
-from feitian_sim.services.ots.keys import table_prefix
-from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
+from feitian_sim.services.ots.keys import encode_table_prefix
+from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, list_table_mismatches, read_properties
 from feitian_sim.services.ots.loads.facts import TableOperation, YcsbStarted
 from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
-from feitian_sim.services.ots.records import RecordNames, field_names, first_row, record_bytes
+from feitian_sim.services.ots.records import RecordNames, build_initial_row, list_field_names, record_bytes
 from feitian_sim.services.ots.row_requests import Done, RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN
@@ -69,7 +69,7 @@ class YcsbClients:
         has_reads = any(op not in ("insert", "update") for op in self._ops)
         if self._is_preloaded and has_reads and self._sequential_ranges is None:
             self._cell.expect_reads(config.table, self._sample_names())
-        self._fields = field_names(properties.fieldcount)
+        self._fields = list_field_names(properties.fieldcount)
         self._rows_per_batch = self._count_rows_per_batch()
         self._clients: list[TableClient] = [
             self._cell.client(endpoint, is_of_workload=True)
@@ -86,11 +86,11 @@ class YcsbClients:
     def _read_properties(self, context: LoadContext) -> YcsbProperties:
         file = self.config.file
         if file is None:
-            return self.config.properties({})
+            return self.config.resolve_properties({})
         with open_text(context.data_file(file)) as text:
             found = read_properties(file, text.read())
         try:
-            return self.config.properties(found)
+            return self.config.resolve_properties(found)
         except ValueError as error:
             raise ScenarioError(f"load {self.name}, with {file}: {error}") from None
 
@@ -98,7 +98,7 @@ class YcsbClients:
         """Determine how many records exist at the start, what their names are, and how operations choose among them."""
         properties = self._properties
         tables = self._cell.config.tables
-        for _, message in misfits(self.config, properties, tables):
+        for _, message in list_table_mismatches(self.config, properties, tables):
             raise ScenarioError(f"load {self.name}: {message}")
         preloaded_count = next(table.records for table in tables if table.name == self.config.table)
         self._is_preloaded = bool(preloaded_count)
@@ -118,7 +118,7 @@ class YcsbClients:
             self._initial_record_count, hashed=are_initial_names_hashed, ordered=are_inserts_ordered
         )
 
-        total_share = plain_sum(properties.proportions.values())
+        total_share = sum_sequentially(properties.proportions.values())
         expected_insert_count = round(properties.operationcount * properties.insertproportion / total_share)
         self._chooser = RecordChooser(properties.requestdistribution, self._initial_record_count, expected_insert_count)
         is_sequential = properties.requestdistribution == "sequential"
@@ -130,7 +130,7 @@ class YcsbClients:
         message_bytes = self._context.kuafu.max_message_size
         batch_bytes = min(MAX_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _BATCH_HEADER_BYTES
         properties = self._properties
-        row_bytes = record_bytes(table_prefix(self.config.table), properties.fieldcount, properties.fieldlength)
+        row_bytes = record_bytes(encode_table_prefix(self.config.table), properties.fieldcount, properties.fieldlength)
         return max(1, min(_MAX_BATCH_ROWS, batch_bytes // row_bytes))
 
     def _sample_names(self) -> Iterator[str]:
@@ -168,7 +168,8 @@ class YcsbClients:
             batch_end = min(batch_start + self._rows_per_batch, self._initial_record_count)
             names = [self._names[number] for number in range(batch_start, batch_end)]
             writes = [
-                RowWrite("put", (name,), first_row(name, properties.fieldcount, properties.fieldlength)) for name in names
+                RowWrite("put", (name,), build_initial_row(name, properties.fieldcount, properties.fieldlength))
+                for name in names
             ]
             while writes:
                 # Writes that time out are retried with the same values.
@@ -198,7 +199,7 @@ class YcsbClients:
         if self._sequential_ranges is None:
             name = self._names[self._chooser.choose(draws, self._selectable_count)]
         else:
-            name = self._names.at(self._sequential_ranges.take(worker % self.config.processes))
+            name = self._names.get_sorted_name(self._sequential_ranges.take(worker % self.config.processes))
         if op == "read":
             self._read(worker, name, draws, done)
         elif op == "update":

@@ -138,24 +138,24 @@ class BlockReader:
         held[place] = cached[0]
         return cached[0]
 
-    def places(self, files: Iterable[FileMeta]) -> list[tuple[bytes, int]]:
+    def list_block_sizes(self, files: Iterable[FileMeta]) -> list[tuple[bytes, int]]:
         """Return the sorted (first key, size) pairs of the files' blocks.
 
         A written file whose index is not loaded counts as a single block.
         """
-        places = []
+        block_sizes = []
         for file in files:
             index = self._initial.index(file) if file.table >= 0 else self.index(file)
             if index is None:
-                places.append((file.low, file.size_bytes))
+                block_sizes.append((file.low, file.size_bytes))
                 continue
             for number in range(index.block_of(file.low), index.count):
-                first = max(file.low, index.first_key(number))
+                first = max(file.low, index.get_first_key(number))
                 if first >= file.high:
                     break
-                places.append((first, index.place(number + 1) - index.place(number)))
-        places.sort()
-        return places
+                block_sizes.append((first, index.place(number + 1) - index.place(number)))
+        block_sizes.sort()
+        return block_sizes
 
     # From Pangu
 

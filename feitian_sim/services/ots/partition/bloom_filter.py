@@ -16,7 +16,7 @@ _HALF = 32
 _LOW = (1 << _HALF) - 1
 
 
-def key_hash(key: bytes) -> int:
+def hash_key(key: bytes) -> int:
     """The hash of a key, 64 bits."""
     return int.from_bytes(blake2b(key, digest_size=8).digest())
 

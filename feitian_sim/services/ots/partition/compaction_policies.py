@@ -17,7 +17,7 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Size, StrictModel, policy_from, record, written
+from feitian_sim.kernel import Size, StrictModel, build_policy, mark_as_text, record
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 
 Files = Sequence[FileMeta]
@@ -58,7 +58,7 @@ class LevelledCompaction(CompactionPolicy):
         "level0_file_num_compaction_trigger of RocksDB.",
     )
     level1: Size = Field(
-        default=written("256MiB"),
+        default=mark_as_text("256MiB"),
         gt=0,
         description="Size of level 1, in size units; default 256MiB. Source: max_bytes_for_level_base of RocksDB.",
     )
@@ -124,7 +124,7 @@ class TieredCompaction(CompactionPolicy):
         description="Runs of a level that are merged into one (count); default 4. Source: min_threshold of Cassandra.",
     )
     smallest: Size = Field(
-        default=written("64MiB"),
+        default=mark_as_text("64MiB"),
         gt=0,
         description="Size of a run of level 0, which determines the level of the initial data, in size "
         "units; default 64MiB. Source: the default of the memtable.",
@@ -157,9 +157,9 @@ POLICIES: Mapping[str, type[CompactionPolicy]] = MappingProxyType(
 )
 
 
-def compaction_from(value: str | Mapping[str, Any] | CompactionPolicy) -> CompactionPolicy:
+def resolve_compaction_policy(value: str | Mapping[str, Any] | CompactionPolicy) -> CompactionPolicy:
     """Return the policy for an id, a ``{kind: id, ...options}`` mapping or a policy object. Raises ValueError."""
-    return policy_from(value, POLICIES, "compaction policy")
+    return build_policy(value, POLICIES, "compaction policy")
 
 
 def _merge_into_next_level(chosen: Files, files: Files) -> Compaction:
@@ -176,11 +176,11 @@ def _find_least_overlapping(held: Files, below: Files) -> FileMeta:
     lows, highs = [file.low for file in below], [file.high for file in below]
     until = list(accumulate([file.size_bytes for file in below], initial=0))
 
-    def ratio(file: FileMeta) -> float:
+    def compute_overlap_ratio(file: FileMeta) -> float:
         first = bisect_right(highs, file.low)
         return (until[max(first, bisect_left(lows, file.high))] - until[first]) / file.size_bytes
 
-    return min(held, key=lambda file: (ratio(file), file.low))
+    return min(held, key=lambda file: (compute_overlap_ratio(file), file.low))
 
 
 def _choose_cut_file(files: Files) -> Compaction | None:

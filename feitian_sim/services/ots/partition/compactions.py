@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any
 
-from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
+from feitian_sim.fuxi.service.partition_log import PartitionLog, classify_log_error
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import SECOND, Steps, noop
 from feitian_sim.kuafu.client import CallEvent
@@ -21,7 +21,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import Compaction, CompactionPolicy
-from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, records_of
+from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, encode_outcomes
 from feitian_sim.services.ots.partition.entries import Entry, merge_entries, resolve_entry
 from feitian_sim.services.ots.partition.memtable import Memtable
 from feitian_sim.services.ots.partition.sorted_file import FileMeta, Rows, build_file
@@ -109,7 +109,7 @@ class Compactions:
             yield from self._log.roll(self._freeze)
             file = yield from self.save(since_roll=True)
         except PanguError as error:
-            self._context.give_up(reason_of(error))
+            self._context.give_up(classify_log_error(error))
             return
         assert file is not None, "the memtable was large"
         self._sim.emit(Flush(self._context.app, self._context.partition, file.rows, file.size_bytes, started_ns))
@@ -134,11 +134,11 @@ class Compactions:
         file = None
         if tree.frozen is not None and len(tree.frozen):
             self._runs += 1
-            file = yield from self._write(list(tree.frozen.rows()), 0, self._runs, pangu)
+            file = yield from self._write(list(tree.frozen.list_rows()), 0, self._runs, pangu)
         until_ns, outcomes = self._outcomes
         if outcomes:
-            name = self._new_name()
-            yield from pangu.write_records(self._context.folder + name, records_of(outcomes))
+            name = self._allocate_name()
+            yield from pangu.write_records(self._context.folder + name, encode_outcomes(outcomes))
             self._done_files = (*self._done_files, DoneFile(name, until_ns))
         tree.set_files([*tree.files, file] if file is not None else tree.files)
         tree.frozen = None
@@ -167,7 +167,7 @@ class Compactions:
         try:
             yield from self._commit([file.name for file in chosen.inputs if file.name not in kept])
         except PanguError as error:
-            self._context.give_up(reason_of(error))
+            self._context.give_up(classify_log_error(error))
             return
         read_bytes, written_bytes = (sum([file.size_bytes for file in files]) for files in (chosen.inputs, made))
         if not kept & {file.name for file in chosen.inputs}:
@@ -214,7 +214,7 @@ class Compactions:
 
     def _choose_boundaries(self, inputs: Sequence[FileMeta]) -> list[bytes]:
         """Return the boundary keys that split the inputs into ranges of about one output file each."""
-        starts = self._blocks.places(inputs)
+        starts = self._blocks.list_block_sizes(inputs)
         cuts, size_bytes = [starts[0][0]], 0
         for key, block_bytes in starts:
             if size_bytes >= self._config.file and key > cuts[-1]:
@@ -229,10 +229,10 @@ class Compactions:
         assert index is not None, "the indexes are in memory"
         low, high = max(low, file.low), min(high, file.high)
         first, last = index.block_of(low), index.block_of(high)
-        if last > first and index.first_key(last) >= high:
+        if last > first and index.get_first_key(last) >= high:
             last -= 1
         blocks = yield from self._blocks.read(file, first, last - first + 1, pangu)
-        return [row for block in blocks for row in block.rows(low, high)]
+        return [row for block in blocks for row in block.list_rows(low, high)]
 
     def _is_oldest(self, chosen: Compaction, low: bytes, high: bytes) -> bool:
         """Return whether no older file overlaps this key range, so that deletion markers can be dropped."""
@@ -251,7 +251,7 @@ class Compactions:
 
     def _write(self, rows: Rows, level: int, run: int, pangu: PanguClient) -> Generator[Any, Any, FileMeta]:
         made = build_file(rows, self._config.block, self._config.bloom_bits)
-        name = self._new_name()
+        name = self._allocate_name()
         yield from pangu.write_records(self._context.folder + name, made.records)
         self._blocks.keep_index(name, made.index)
         size, index_bytes = made.blocks_bytes, made.records[-1][0]
@@ -268,7 +268,7 @@ class Compactions:
             deletions=made.deletions,
         )
 
-    def _new_name(self) -> str:
+    def _allocate_name(self) -> str:
         self._named += 1
         return f"{self._context.token}-{self._named}"
 

@@ -40,18 +40,18 @@ class DoneRequests:
         # Outcomes from before the last log roll, each with its expiry time, in order of expiry.
         self._earlier: dict[tuple[str, bytes], tuple[str, int]] = {}
 
-    def outcome(self, request: str, key: bytes) -> str | None:
+    def find_outcome(self, request: str, key: bytes) -> str | None:
         """Return a write's error code (empty on success), or None if the partition has no record of the write.
 
         Writes that are not durable yet are included.
         """
         place = (request, key)
-        found = self._in_flight.get(place)
-        if found is None:
-            found = self._present.get(place)
-        if found is None and place in self._earlier:
-            found = self._earlier[place][0]
-        return found
+        error_code = self._in_flight.get(place)
+        if error_code is None:
+            error_code = self._present.get(place)
+        if error_code is None and place in self._earlier:
+            error_code = self._earlier[place][0]
+        return error_code
 
     def start(self, request: str, key: bytes, error: str) -> None:
         """Record a write whose log append is in flight."""
@@ -87,7 +87,7 @@ class DoneRequests:
         self._earlier.update({place: (error, until_ns) for place, error in outcomes.items()})
 
 
-def records_of(outcomes: Mapping[tuple[str, bytes], str]) -> Sequence[tuple[int, bytes]]:
+def encode_outcomes(outcomes: Mapping[tuple[str, bytes], str]) -> Sequence[tuple[int, bytes]]:
     """Encode outcomes as file records, each a (size, value) pair."""
     flat = [(request, key, error) for (request, key), error in outcomes.items()]
     parts = [flat[first : first + _PER_RECORD] for first in range(0, len(flat), _PER_RECORD)]
@@ -97,6 +97,6 @@ def records_of(outcomes: Mapping[tuple[str, bytes], str]) -> Sequence[tuple[int,
     ]
 
 
-def outcomes_from(values: Iterable[bytes]) -> Outcomes:
+def decode_outcomes(values: Iterable[bytes]) -> Outcomes:
     """Decode outcomes from file records."""
     return {(request, key): error for value in values for request, key, error in msgpack.unpackb(value)}

@@ -13,7 +13,7 @@ from typing import cast
 import msgpack
 
 from feitian_sim.services.ots.messages import Write
-from feitian_sim.services.ots.rows import Blob, Cell, Row, row_bytes
+from feitian_sim.services.ots.rows import Blob, Cell, Row, compute_row_bytes
 
 #: The first byte of an entry.
 WHOLE, DELETION, CHANGE = range(3)
@@ -35,7 +35,7 @@ class Entry:
         self._cells: Cells | None = cells
         self._encoded = b""
         #: Its size in the log or a file, excluding its key.
-        self.size_bytes = row_bytes(b"", cells) if size_bytes is None else size_bytes
+        self.size_bytes = compute_row_bytes(b"", cells) if size_bytes is None else size_bytes
 
     @classmethod
     def decode(cls, data: bytes) -> Entry:
@@ -67,7 +67,7 @@ class Entry:
         return self._encoded
 
 
-def entry_of(write: Write) -> Entry:
+def build_entry(write: Write) -> Entry:
     """Convert a write request to the entry that the log and the memtable store."""
     if write.kind == "delete":
         return _DELETED
@@ -93,7 +93,7 @@ def resolve_entry(entry: Entry) -> Entry | None:
     return entry if entry.kind == WHOLE else None
 
 
-def row_of(entry: Entry | None, columns: Collection[str] = ()) -> Row | None:
+def extract_row(entry: Entry | None, columns: Collection[str] = ()) -> Row | None:
     """Return the row for a fully merged entry, or None if the row is missing or deleted.
 
     ``columns`` selects the columns; empty means all.

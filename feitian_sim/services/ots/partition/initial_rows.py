@@ -13,10 +13,10 @@ from typing import Protocol
 
 from feitian_sim.kernel import ScenarioError, record
 from feitian_sim.runtime.warm_cache import interleave
-from feitian_sim.services.ots.keys import Key, encode_key, table_prefix
+from feitian_sim.services.ots.keys import Key, encode_key, encode_table_prefix
 from feitian_sim.services.ots.partition.entries import WHOLE, Entry
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
-from feitian_sim.services.ots.rows import Row, row_bytes
+from feitian_sim.services.ots.rows import Row, compute_row_bytes
 
 #: Rows from which the mean size of the rows of a computed table is estimated.
 _SAMPLED_ROWS = 256
@@ -43,11 +43,11 @@ class InitialTable(Protocol):
         """The key of a row. Keys ascend."""
         ...
 
-    def rows_before(self, key: bytes) -> int:
+    def count_rows_before(self, key: bytes) -> int:
         """Return the number of rows whose key sorts before ``key``."""
         ...
 
-    def row(self, number: int) -> Row:
+    def build_row(self, number: int) -> Row:
         """Return the cells of a row. The result is deterministic."""
         ...
 
@@ -59,30 +59,30 @@ class ComputedTable:
     """
 
     def __init__(self, name: str, count: int, key: Callable[[int], Key], row: Callable[[int], Row]) -> None:
-        self._prefix = table_prefix(name)
+        self._prefix = encode_table_prefix(name)
         self._key = key
         self._row = row
         self.count = count
         sample = range(0, count, -(-count // _SAMPLED_ROWS))
-        self.row_bytes = sum([row_bytes(self.key(number), row(number)) for number in sample]) // len(sample)
+        self.row_bytes = sum([compute_row_bytes(self.key(number), row(number)) for number in sample]) // len(sample)
 
     def key(self, number: int) -> bytes:
         """See :class:`InitialTable`."""
         return encode_key(self._prefix, self._key(number))
 
-    def rows_before(self, key: bytes) -> int:
+    def count_rows_before(self, key: bytes) -> int:
         """See :class:`InitialTable`."""
         return bisect_left(range(self.count), key, key=self.key)
 
-    def row(self, number: int) -> Row:
+    def build_row(self, number: int) -> Row:
         """See :class:`InitialTable`."""
         return self._row(number)
 
-    def file_sizes_bytes(self, block_bytes: int, bounds: Sequence[bytes]) -> list[int]:
+    def compute_file_sizes_bytes(self, block_bytes: int, bounds: Sequence[bytes]) -> list[int]:
         """Return the file sizes needed to store these rows, if partitions start at the ascending keys ``bounds``."""
         counts: list[int] = []
-        for start, end in pairwise([0, *map(self.rows_before, bounds), self.count]):
-            blocks = -(-(end - start) // _rows_in_block(block_bytes, self.row_bytes))
+        for start, end in pairwise([0, *map(self.count_rows_before, bounds), self.count]):
+            blocks = -(-(end - start) // _count_rows_in_block(block_bytes, self.row_bytes))
             counts += [min(_BLOCKS_PER_FILE, blocks - first) for first in range(0, blocks, _BLOCKS_PER_FILE)]
         return [count * max(block_bytes, self.row_bytes) for count in counts]
 
@@ -127,7 +127,7 @@ class InitialRows:
         self._first_blocks: dict[tuple[int, int], int] = {}
         free = iter(files)
         for number, table in enumerate(self._tables):
-            starts = [table.rows_before(low) for low in bounds]
+            starts = [table.count_rows_before(low) for low in bounds]
             cuts = [start for low, start in zip(bounds, starts, strict=True) if low not in splits]
             for first, end in pairwise([*cuts, table.count]):
                 while first < end:
@@ -138,7 +138,7 @@ class InitialRows:
                             f"the tables have {missing} bytes of initial rows, and pangu.dataset has too few "
                             "files for them: give it a larger 'bytes'"
                         )
-                    until = min(end, first + rows_in_file(size_bytes, block_bytes, table.row_bytes))
+                    until = min(end, first + count_rows_in_file(size_bytes, block_bytes, table.row_bytes))
                     if until > first:
                         file = InitialFile(path, number, first, until, is_shared=path not in own_paths)
                         self._assign(file, bounds, starts)
@@ -151,15 +151,15 @@ class InitialRows:
         for first, end in pairwise([file.first, *inner, file.end]):
             low = bounds[bisect_right(starts, first) - 1]
             self._files[low].append(InitialFile(file.path, file.table, first, end, is_shared=is_shared))
-            self._first_blocks[file.table, first] = (first - file.first) // self.rows_per_block(file.table)
+            self._first_blocks[file.table, first] = (first - file.first) // self.count_rows_per_block(file.table)
 
     def expect_reads(self, table: InitialTable, keys: Iterable[bytes]) -> None:
         """Register an endless sample of the keys that a load reads, from which caches are warmed."""
-        self._expected.setdefault(self._tables.index(table), []).append(map(table.rows_before, keys))
+        self._expected.setdefault(self._tables.index(table), []).append(map(table.count_rows_before, keys))
 
     def sample_blocks(self, file: FileMeta, cached_share: float) -> list[tuple[int, int]]:
         """Return past reads of a file as (age, block); about enough to fill caches with this share of its table."""
-        per_block = self.rows_per_block(file.table)
+        per_block = self.count_rows_per_block(file.table)
         if file.table not in self._samples:
             limit = round(_READS_PER_BLOCK * cached_share * self._tables[file.table].count / per_block)
             rows = interleave(self._expected.get(file.table, ()), limit)
@@ -168,24 +168,24 @@ class InitialRows:
         first, end = (bisect_left(sample, (row, 0)) for row in (file.first_row, file.first_row + file.rows))
         return [(age, (row - file.first_row) // per_block) for row, age in sample[first:end]]
 
-    def rows_per_block(self, table: int) -> int:
+    def count_rows_per_block(self, table: int) -> int:
         """How many rows of a table are in a block."""
-        return _rows_in_block(self._block_bytes, self._tables[table].row_bytes)
+        return _count_rows_in_block(self._block_bytes, self._tables[table].row_bytes)
 
-    def files(self, low: bytes) -> Sequence[InitialFile]:
+    def list_files(self, low: bytes) -> Sequence[InitialFile]:
         """The files of the partition that starts at ``low``, if it is an initial partition."""
         return sorted(self._files.get(low, ()), key=lambda file: self._tables[file.table].key(file.first))
 
-    def meta(self, file: InitialFile, name: str) -> FileMeta:
+    def build_file_meta(self, file: InitialFile, name: str) -> FileMeta:
         """Build the sorted-file metadata for a preloaded file; ``name`` is its name in the partition's folder."""
         table, rows = self._tables[file.table], file.end - file.first
-        size_bytes = -(-rows // self.rows_per_block(file.table)) * max(self._block_bytes, table.row_bytes)
+        size_bytes = -(-rows // self.count_rows_per_block(file.table)) * max(self._block_bytes, table.row_bytes)
         low, high = table.key(file.first), table.key(file.end - 1) + b"\0"
         return FileMeta(name, 0, 0, low, high, size_bytes, size_bytes, 0, rows, 0, file.table, file.first)
 
     def index(self, meta: FileMeta) -> InitialIndex:
         """The index of a file of initial rows."""
-        table, per_block = self._tables[meta.table], self.rows_per_block(meta.table)
+        table, per_block = self._tables[meta.table], self.count_rows_per_block(meta.table)
         return InitialIndex(
             table,
             first=meta.first_row,
@@ -227,7 +227,7 @@ class InitialIndex:
         _, place, is_here = self.find(key)
         return place // self._per_block if is_here else max(0, place - 1) // self._per_block
 
-    def first_key(self, block: int) -> bytes:
+    def get_first_key(self, block: int) -> bytes:
         """The first key of a block."""
         return self._table.key(self._rows[block * self._per_block])
 
@@ -243,17 +243,17 @@ class InitialIndex:
         """Return ``(key, number of rows before it in the file, whether the file contains it)``."""
         if self._found[0] != key:
             rows, table = self._rows, self._table
-            place = min(max(0, table.rows_before(key) - rows.start), len(rows))
+            place = min(max(0, table.count_rows_before(key) - rows.start), len(rows))
             self._found = (key, place, place < len(rows) and table.key(rows[place]) == key)
         return self._found
 
-    def row(self, place: int) -> tuple[bytes, Entry]:
+    def build_keyed_entry(self, place: int) -> tuple[bytes, Entry]:
         """The key and the entry of one of the file's rows."""
-        return self._table.key(self._rows[place]), self.entry(place)
+        return self._table.key(self._rows[place]), self.build_entry(place)
 
-    def entry(self, place: int) -> Entry:
+    def build_entry(self, place: int) -> Entry:
         """The entry of one of the file's rows."""
-        return Entry(WHOLE, self._table.row(self._rows[place]))
+        return Entry(WHOLE, self._table.build_row(self._rows[place]))
 
 
 class InitialBlock:
@@ -274,20 +274,20 @@ class InitialBlock:
         if entry is None:
             _, place, is_here = self._index.find(key)
             if is_here and self._first <= place < self._end:
-                entry = self._found[key] = self._index.entry(place)
+                entry = self._found[key] = self._index.build_entry(place)
         return entry
 
-    def rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
+    def list_rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
         """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         index = self._index
         first, end = max(self._first, index.find(low)[1]), min(self._end, index.find(high)[1])
-        return [index.row(place) for place in range(first, end)]
+        return [index.build_keyed_entry(place) for place in range(first, end)]
 
 
-def rows_in_file(size_bytes: int, block_bytes: int, row_bytes: int) -> int:
+def count_rows_in_file(size_bytes: int, block_bytes: int, row_bytes: int) -> int:
     """Return how many initial rows fit in a dataset file. Rows never span blocks; an oversized row is one block."""
-    return size_bytes // max(block_bytes, row_bytes) * _rows_in_block(block_bytes, row_bytes)
+    return size_bytes // max(block_bytes, row_bytes) * _count_rows_in_block(block_bytes, row_bytes)
 
 
-def _rows_in_block(block_bytes: int, row_bytes: int) -> int:
+def _count_rows_in_block(block_bytes: int, row_bytes: int) -> int:
     return max(1, block_bytes // row_bytes)

@@ -48,13 +48,13 @@ class Memtable:
         self.size_bytes += entry.size_bytes
         self.deletions += entry.kind == DELETION
 
-    def rows(self, low: bytes = b"", high: bytes = b"") -> Iterator[tuple[bytes, Entry]]:
+    def list_rows(self, low: bytes = b"", high: bytes = b"") -> Iterator[tuple[bytes, Entry]]:
         """Yield the (key, entry) pairs from ``low`` to ``high`` (exclusive; empty means no limit), in key order."""
         keys, entries = self._sort_keys(), self._entries
         for place in range(bisect_left(keys, low), bisect_left(keys, high) if high else len(keys)):
             yield keys[place], entries[keys[place]]
 
-    def key_after(self, low: bytes, count: int) -> bytes:
+    def find_key_after(self, low: bytes, count: int) -> bytes:
         """Return the key reached by skipping ``count`` keys from ``low``; empty if there is no such key."""
         keys = self._sort_keys()
         place = bisect_left(keys, low) + count

@@ -14,7 +14,7 @@ from feitian_sim.services.ots.messages import ELSEWHERE, ReadRows, RowsRead, Row
 Answer = Callable[[Answered], object]
 
 
-def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[ReadRows, Answer]:
+def narrow_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[ReadRows, Answer]:
     """Return a request for only the rows at positions ``own``, and a callback that builds the full reply."""
 
     def answer_whole(part: Answered) -> None:
@@ -28,7 +28,7 @@ def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[Re
     return replace(body, keys=tuple([body.keys[position] for position in own])), answer_whole
 
 
-def part_of_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[WriteRows, Answer]:
+def narrow_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[WriteRows, Answer]:
     """Return a request for only the writes at positions ``own``, and a callback that builds the full reply."""
 
     def answer_whole(part: Answered) -> None:

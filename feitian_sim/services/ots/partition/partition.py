@@ -14,18 +14,18 @@ from functools import partial
 from itertools import accumulate
 
 from feitian_sim.fuxi.service.messages import NEVER, Answered, Request
-from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
+from feitian_sim.fuxi.service.partition_log import PartitionLog, classify_log_error
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import Steps
 from feitian_sim.services.ots.messages import ReadRows, RowsRead, RowsScanned, ScanRows, WriteRows
 from feitian_sim.services.ots.partition.blocks import BlockReader, Blocks, Missing
 from feitian_sim.services.ots.partition.compactions import Compactions
 from feitian_sim.services.ots.partition.done_requests import DoneRequests
-from feitian_sim.services.ots.partition.entries import row_of
-from feitian_sim.services.ots.partition.own_rows import part_of_read, part_of_write
+from feitian_sim.services.ots.partition.entries import extract_row
+from feitian_sim.services.ots.partition.own_rows import narrow_read, narrow_write
 from feitian_sim.services.ots.partition.tree import Tree
 from feitian_sim.services.ots.partition.writes import Writes
-from feitian_sim.services.ots.rows import Row, row_bytes
+from feitian_sim.services.ots.rows import Row, compute_row_bytes
 from feitian_sim.services.ots.storage_config import CostConfig
 from feitian_sim.services.ots.storage_facts import CacheUse, PartitionUse, Stall
 
@@ -57,7 +57,9 @@ class TablePartition:
         self._tree = tree
         self._blocks = blocks
         self._compactions = compactions
-        self._writes = Writes(tree, log, done, compactions.on_write, lambda error: context.give_up(reason_of(error)))
+        self._writes = Writes(
+            tree, log, done, compactions.on_write, lambda error: context.give_up(classify_log_error(error))
+        )
         # Writes that wait for compactions, and since when.
         self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
@@ -105,10 +107,10 @@ class TablePartition:
         part: ReadRows | WriteRows | None = None
         if isinstance(body, ReadRows):
             own = self._find_own_positions(body.keys)
-            part, answer = part_of_read(body, own, answer) if own else (None, answer)
+            part, answer = narrow_read(body, own, answer) if own else (None, answer)
         elif isinstance(body, WriteRows) and request.write and not body.together:
             own = self._find_own_positions([write.key for write in body.writes])
-            part, answer = part_of_write(body, own, answer) if own else (None, answer)
+            part, answer = narrow_write(body, own, answer) if own else (None, answer)
         if part is None:
             answer(_NOT_HERE)
         else:
@@ -126,8 +128,8 @@ class TablePartition:
 
     def middle(self) -> bytes:
         """Return a split key that roughly halves the data, at a first-column boundary; empty if there is none."""
-        places = self._blocks.places(self._tree.files)
-        places += [(key, len(key) + entry.size_bytes) for key, entry in self._tree.memtable.rows()]
+        places = self._blocks.list_block_sizes(self._tree.files)
+        places += [(key, len(key) + entry.size_bytes) for key, entry in self._tree.memtable.list_rows()]
         if not places:
             return b""
         places.sort()
@@ -176,12 +178,12 @@ class TablePartition:
             if isinstance(found, Missing):
                 missing.append(found)
                 continue
-            row = row_of(found, columns)
+            row = extract_row(found, columns)
             rows.append(row)
             if not columns:
                 wire_bytes += found.size_bytes if found is not None else 0
             elif row is not None:
-                wire_bytes += row_bytes(b"", row)
+                wire_bytes += compute_row_bytes(b"", row)
         if not missing:
             answer(Answered(True, RowsRead(tuple(rows)), wire_bytes))
         return missing
@@ -197,7 +199,7 @@ class TablePartition:
         if not following and high != body.high:
             # The rest is in the next partition.
             following = high
-        wire_bytes = _HEAD_BYTES + sum([row_bytes(key, row) for key, row in rows])
+        wire_bytes = _HEAD_BYTES + sum([compute_row_bytes(key, row) for key, row in rows])
         answered = Answered(True, RowsScanned(tuple(rows), following), wire_bytes)
         self._context.compute_for_request(self._costs.scan * len(rows), answer, answered)
         return ()

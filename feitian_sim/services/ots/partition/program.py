@@ -19,7 +19,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import CompactionPolicy
 from feitian_sim.services.ots.partition.compactions import Compactions
-from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, outcomes_from
+from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, decode_outcomes
 from feitian_sim.services.ots.partition.initial_rows import InitialFile, InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
@@ -104,12 +104,12 @@ class TableProgram:
 
     def _adopt_initial_files(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
         """Put the files of this partition's initial rows into its folder: snapshot shared files, and move others."""
-        files = self._initial.files(context.low)
+        files = self._initial.list_files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
         yield from _run_concurrently(
             context, [_adopt_file(context, file, name) for file, name in zip(files, names, strict=True)]
         )
-        metas = [self._initial.meta(file, name) for file, name in zip(files, names, strict=True)]
+        metas = [self._initial.build_file_meta(file, name) for file, name in zip(files, names, strict=True)]
         level = self._policy.level_of(sum(meta.size_bytes for meta in metas))
         return PartitionState(tuple([replace(meta, level=level) for meta in metas]))
 
@@ -154,7 +154,7 @@ def _cut(context: PartitionContext, blocks: BlockReader, file: FileMeta) -> Gene
         return file
     yield from blocks.load_index(file, context.pangu("online"))
     file = replace(file, low=low, high=high)
-    return replace(file, size_bytes=sum([size for _, size in blocks.places((file,))]))
+    return replace(file, size_bytes=sum([size for _, size in blocks.list_block_sizes((file,))]))
 
 
 def _read_outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Generator[Any, Any, Outcomes]:
@@ -162,7 +162,7 @@ def _read_outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Ge
     if file.until_ns <= context.sim.now:
         return {}
     extents = yield from context.pangu().read_records(folder + file.name)
-    return outcomes_from(extent.value for extent in extents)
+    return decode_outcomes(extent.value for extent in extents)
 
 
 def _is_own(context: PartitionContext, key: bytes) -> bool:

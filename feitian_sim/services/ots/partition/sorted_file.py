@@ -14,7 +14,7 @@ from typing import Protocol, cast
 import msgpack
 
 from feitian_sim.kernel import record
-from feitian_sim.services.ots.partition.bloom_filter import BloomFilter, key_hash
+from feitian_sim.services.ots.partition.bloom_filter import BloomFilter, hash_key
 from feitian_sim.services.ots.partition.entries import DELETION, Entry
 
 Rows = Sequence[tuple[bytes, Entry]]
@@ -68,7 +68,7 @@ class Block(Protocol):
         """Return the entry stored for ``key``, or None if this block does not contain it."""
         ...
 
-    def rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
+    def list_rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
         """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         ...
 
@@ -89,7 +89,7 @@ class FileIndex(Protocol):
         """Return the number of the only block that could contain the key."""
         ...
 
-    def first_key(self, block: int) -> bytes:
+    def get_first_key(self, block: int) -> bytes:
         """The first key of a block."""
         ...
 
@@ -117,7 +117,7 @@ class WrittenBlock:
             entry = self._found[key] = Entry.decode(self._entries[key])
         return entry
 
-    def rows(self, low: bytes, high: bytes) -> Rows:
+    def list_rows(self, low: bytes, high: bytes) -> Rows:
         """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         keys, entries = self._keys, self._entries
         return [(key, Entry.decode(entries[key])) for key in keys[bisect_left(keys, low) : bisect_left(keys, high)]]
@@ -158,7 +158,7 @@ class WrittenIndex:
         """Return the number of the only block that could contain the key."""
         return max(0, bisect_right(self._firsts, key) - 1)
 
-    def first_key(self, block: int) -> bytes:
+    def get_first_key(self, block: int) -> bytes:
         """The first key of a block."""
         return self._firsts[block]
 
@@ -182,7 +182,7 @@ class BuiltFile:
 
 def estimate_index_bytes(index: FileIndex, rows: int, bits_per_key: int) -> int:
     """Return the size that an index and its Bloom filter would have if written, with keys as long as the first."""
-    return index.count * (len(index.first_key(0)) + _PLACE_BYTES) + rows * bits_per_key // 8
+    return index.count * (len(index.get_first_key(0)) + _PLACE_BYTES) + rows * bits_per_key // 8
 
 
 def build_file(rows: Rows, block_bytes: int, bits_per_key: int) -> BuiltFile:
@@ -203,7 +203,7 @@ def build_file(rows: Rows, block_bytes: int, bits_per_key: int) -> BuiltFile:
     if flat:
         records.append((size, msgpack.packb(flat)))
         places.append(places[-1] + size)
-    index = WrittenIndex(firsts, places, BloomFilter.of([key_hash(key) for key, _ in rows], bits_per_key))
+    index = WrittenIndex(firsts, places, BloomFilter.of([hash_key(key) for key, _ in rows], bits_per_key))
     records.append(index.encode())
     deletions = sum([entry.kind == DELETION for _, entry in rows])
     return BuiltFile(records, index, places[-1], rows[0][0], rows[-1][0] + b"\0", len(rows), deletions)

@@ -25,7 +25,7 @@ class PartitionState:
 
     def encode(self) -> bytes:
         """Serialize the state for a commit."""
-        packed: bytes = msgpack.packb((_fields(self.files), _fields(self.done_files)))
+        packed: bytes = msgpack.packb((_encode_records(self.files), _encode_records(self.done_files)))
         return packed
 
     @classmethod
@@ -35,5 +35,5 @@ class PartitionState:
         return cls(tuple(FileMeta(*each) for each in files), tuple(DoneFile(*each) for each in done_files))
 
 
-def _fields(records: Iterable[FileMeta | DoneFile]) -> list[list[object]]:
-    return [[getattr(each, name) for name in each.__dataclass_fields__] for each in records]
+def _encode_records(records: Iterable[FileMeta | DoneFile]) -> list[list[object]]:
+    return [[getattr(record, name) for name in record.__dataclass_fields__] for record in records]

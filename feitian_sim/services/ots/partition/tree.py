@@ -13,8 +13,8 @@ from itertools import groupby
 from operator import attrgetter
 
 from feitian_sim.services.ots.partition.blocks import BlockReader, Blocks, Missing
-from feitian_sim.services.ots.partition.bloom_filter import key_hash
-from feitian_sim.services.ots.partition.entries import CHANGE, Entry, merge_entries, row_of
+from feitian_sim.services.ots.partition.bloom_filter import hash_key
+from feitian_sim.services.ots.partition.entries import CHANGE, Entry, extract_row, merge_entries
 from feitian_sim.services.ots.partition.memtable import Memtable
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.rows import Row
@@ -32,7 +32,7 @@ class Run:
         self.files = sorted(files, key=lambda file: file.low)
         self.lows = [file.low for file in self.files]
 
-    def file_at(self, key: bytes) -> int:
+    def locate_file(self, key: bytes) -> int:
         """Return the index of the first file that ends after ``key``, or the file count if there is none."""
         place = max(0, bisect_right(self.lows, key) - 1)
         return place if not self.files or key < self.files[place].high else place + 1
@@ -88,7 +88,7 @@ class Tree:
                 found = entry if found is None else merge_entries(found, entry)
                 if found.kind != CHANGE:
                     return found
-        hashed, indexes = key_hash(key), self._blocks.indexes
+        hashed, indexes = hash_key(key), self._blocks.indexes
         for run in self._runs:
             place = bisect_right(run.lows, key) - 1
             if place < 0 or key >= run.files[place].high:
@@ -129,7 +129,7 @@ class Tree:
                     newer = entries.get(key)
                     entries[key] = older if newer is None else merge_entries(newer, older)
             for key in sorted(entries):
-                row = row_of(entries[key], columns)
+                row = extract_row(entries[key], columns)
                 if row is None:
                     continue
                 rows.append((key, row))
@@ -147,7 +147,7 @@ class Tree:
         """Collect the next scan step's entries from each memtable and sorted run, newest source first."""
         found, edge, missing = [], high, []
         for run in self._runs:
-            place = run.file_at(low)
+            place = run.locate_file(low)
             if place == len(run.files) or (high and run.files[place].low >= high):
                 continue
             file = run.files[place]
@@ -157,7 +157,7 @@ class Tree:
             if index is None or block is None:
                 missing += self._plan_read_ahead(run.files[place:], low, high, limit, ahead_bytes)
                 continue
-            end = index.first_key(number + 1) if number + 1 < index.count else file.high
+            end = index.get_first_key(number + 1) if number + 1 < index.count else file.high
             end = min(end, file.high)
             edge = min(edge, end) if edge else end
             found.append((block, file))
@@ -165,10 +165,10 @@ class Tree:
             return [], edge, missing
         memtables = [self.memtable] if self.frozen is None else [self.memtable, self.frozen]
         for memtable in memtables:
-            end = memtable.key_after(low, limit)
+            end = memtable.find_key_after(low, limit)
             edge = min(edge, end) if edge and end else edge or end
-        parts: list[Iterable[tuple[bytes, Entry]]] = [memtable.rows(low, edge) for memtable in memtables]
-        parts += [block.rows(max(low, file.low), edge) for block, file in found]
+        parts: list[Iterable[tuple[bytes, Entry]]] = [memtable.list_rows(low, edge) for memtable in memtables]
+        parts += [block.list_rows(max(low, file.low), edge) for block, file in found]
         return parts, edge, missing
 
     def _plan_read_ahead(

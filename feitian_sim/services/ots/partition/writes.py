@@ -18,7 +18,7 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, RowsWritten, WriteRows
 from feitian_sim.services.ots.partition.blocks import Blocks, Missing
 from feitian_sim.services.ots.partition.done_requests import DoneRequests
-from feitian_sim.services.ots.partition.entries import CHANGE, Entry, entry_of, merge_entries, pack, row_of
+from feitian_sim.services.ots.partition.entries import CHANGE, Entry, build_entry, extract_row, merge_entries, pack
 from feitian_sim.services.ots.partition.tree import Tree
 from feitian_sim.services.ots.rows import Row
 
@@ -57,12 +57,12 @@ class Writes:
         missing: list[Missing] = []
         for write in request.writes:
             key = write.key
-            known = self._done.outcome(request.id, key)
+            known = self._done.find_outcome(request.id, key)
             if known is not None:
                 before[key] = known
                 continue
             if write.condition is not None:
-                row = self._row(key, held)
+                row = self._find_latest_row(key, held)
                 if isinstance(row, Missing):
                     missing.append(row)
                     continue
@@ -70,7 +70,7 @@ class Writes:
                     errors[key] = CONDITION_FAILED
                     continue
             errors[key] = ""
-            entries[key] = entry_of(write)
+            entries[key] = build_entry(write)
         if missing:
             return missing
         if request.together and CONDITION_FAILED in errors.values():
@@ -86,17 +86,17 @@ class Writes:
             self._after.setdefault(self._started, []).append(then)
         return []
 
-    def _row(self, key: bytes, held: Blocks) -> Row | Missing | None:
+    def _find_latest_row(self, key: bytes, held: Blocks) -> Row | Missing | None:
         """Return the row with all writes applied, including those in flight."""
         newest, _ = self._in_flight.get(key, (None, 0))
         if newest is not None and newest.kind != CHANGE:
-            return row_of(newest)
+            return extract_row(newest)
         older = self._tree.find(key, held)
         if isinstance(older, Missing):
             return older
         if newest is None or older is None:
-            return row_of(newest or older)
-        return row_of(merge_entries(newest, older))
+            return extract_row(newest or older)
+        return extract_row(merge_entries(newest, older))
 
     def _append(
         self, request: str, entries: Mapping[bytes, Entry], errors: Mapping[bytes, str], then: Callable[[], object]

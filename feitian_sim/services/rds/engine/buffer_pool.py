@@ -15,7 +15,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.warm_cache import WarmItems
 from feitian_sim.services.rds.engine.disk import Disk
 from feitian_sim.services.rds.engine.index import PageMissing
-from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Page, page_from
+from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Page, deserialize_page
 
 
 class BufferPool:
@@ -50,16 +50,16 @@ class BufferPool:
         self.requested = self.read = 0
         self.written = 0
 
-    def page(self, number: int) -> Page:
+    def access_page(self, number: int) -> Page:
         """Return a cached page and mark it as recently used. Raises :class:`PageMissing` if it is not in memory."""
-        page = self._pages.get(number) or self.resident(number)
+        page = self._pages.get(number) or self.find_resident(number)
         if page is None:
             raise PageMissing(number)
         self.requested += 1
         self._pages.move_to_end(number)
         return page
 
-    def resident(self, number: int) -> Page | None:
+    def find_resident(self, number: int) -> Page | None:
         """Return a page if it is in memory, without marking it as recently used; otherwise None."""
         if self.warm.take(number):
             self._pages[number] = self._origin(number)
@@ -86,7 +86,7 @@ class BufferPool:
         if in_flight is not None:
             yield in_flight
             return
-        if self.resident(number) is not None:
+        if self.find_resident(number) is not None:
             return
         reading = self._reading[number] = CallEvent(self._sim)
         try:
@@ -96,7 +96,7 @@ class BufferPool:
                 yield from self._make_room()
             (image,) = yield from self._file.read(self._place(number), PAGE_BYTES)
             self.read += 1
-            self._pages[number] = page_from(number, image) if image else self._origin(number)
+            self._pages[number] = deserialize_page(number, image) if image else self._origin(number)
         finally:
             del self._reading[number]
             reading.arrived(None)
@@ -118,7 +118,7 @@ class BufferPool:
 
     def _write(self, page: Page) -> Steps:
         """Write a page's current content to disk. It becomes dirty again if it changes during the write."""
-        number, since, lsn, image = page.number, page.dirty_since, page.lsn, page.image()
+        number, since, lsn, image = page.number, page.dirty_since, page.lsn, page.serialize()
         writing = self._writing[number] = CallEvent(self._sim)
         page.dirty_since = 0
         is_written = False
@@ -148,17 +148,17 @@ class BufferPool:
 
     # Copies of pages, for other members and for backups
 
-    def images(self, first: int, count: int) -> Generator[Any, Any, tuple[bytes, ...]]:
+    def read_images(self, first: int, count: int) -> Generator[Any, Any, tuple[bytes, ...]]:
         """Return the current serialized contents of ``count`` pages; empty bytes for pages never written."""
         # Also as they were before the read: a page may be written and dropped while the disk is read.
-        changed = self._images_in_memory(first, count)
+        changed = self._serialize_resident_pages(first, count)
         stored = yield from self._file.read(self._place(first), count * PAGE_BYTES)
-        changed |= self._images_in_memory(first, count)
+        changed |= self._serialize_resident_pages(first, count)
         return tuple([changed.get(first + place, image) for place, image in enumerate(stored)])
 
-    def _images_in_memory(self, first: int, count: int) -> dict[int, bytes]:
+    def _serialize_resident_pages(self, first: int, count: int) -> dict[int, bytes]:
         pages = [self._pages[number] for number in range(first, first + count) if number in self._pages]
-        return {page.number: page.image() for page in pages if page.lsn}
+        return {page.number: page.serialize() for page in pages if page.lsn}
 
     def install(self, first: int, images: tuple[bytes, ...]) -> Steps:
         """Overwrite pages with copies from another database server or from a backup."""

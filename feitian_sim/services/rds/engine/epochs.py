@@ -12,7 +12,7 @@ from collections.abc import Sequence
 Epoch = tuple[int, int]
 
 
-def common_lsn(epochs: Sequence[Epoch], one_last: int, other: Sequence[Epoch], other_last: int) -> int:
+def compute_common_lsn(epochs: Sequence[Epoch], one_last: int, other: Sequence[Epoch], other_last: int) -> int:
     """Return the last LSN that two logs share, or 0. Each log is described by its epochs and its last LSN."""
     common = 0
     for place, (mine, yours) in enumerate(zip(epochs, other, strict=False)):

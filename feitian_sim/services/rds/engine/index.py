@@ -30,7 +30,7 @@ class Index:
         self._root = root
         self._page = page
 
-    def path(self, key: Key) -> list[Page]:
+    def trace_path(self, key: Key) -> list[Page]:
         """The pages from the root to the leaf of a key."""
         page = self._page(self._root)
         path = [page]
@@ -41,7 +41,7 @@ class Index:
 
     def find(self, key: Key) -> Row | None:
         """Return the row with this key, or None."""
-        row: Row | None = self.path(key)[-1].find(key)
+        row: Row | None = self.trace_path(key)[-1].find(key)
         return row
 
     def scan(self, low: Key, high: Key, maximum: int) -> list[tuple[Key, Row]]:
@@ -49,7 +49,7 @@ class Index:
         found: list[tuple[Key, Row]] = []
         start: Key | None = low
         while start is not None and (not high or start < high):
-            path = self.path(start)
+            path = self.trace_path(start)
             leaf = path[-1]
             for key, row in zip(leaf.keys, leaf.values, strict=True):
                 if key < low:
@@ -57,14 +57,14 @@ class Index:
                 if (high and key >= high) or len(found) == maximum:
                     return found
                 found.append((key, row))
-            start = _next_start(path, start)
+            start = _find_next_leaf_start(path, start)
         return found
 
     # Changes: each is applied at once, and appended to ``changes``
 
     def put(self, key: Key, row: Row, new_page: Callable[[], Page], changes: list[Change]) -> None:
         """Write a row."""
-        path = self.path(key)
+        path = self.trace_path(key)
         _do(path[-1], "put", key, row, changes)
         maximum = self.table.max_rows
         for place in range(len(path) - 1, -1, -1):
@@ -104,7 +104,7 @@ class Index:
 
     def remove(self, key: Key, changes: list[Change]) -> None:
         """Delete a row."""
-        path = self.path(key)
+        path = self.trace_path(key)
         _do(path[-1], "remove", key, None, changes)
         for page, above in zip(path[:0:-1], path[-2::-1], strict=True):
             if page.keys or len(above.keys) < 2:
@@ -112,7 +112,7 @@ class Index:
             _do(above, "remove", above.keys[above.values.index(page.number)], None, changes)
 
 
-def _next_start(path: list[Page], key: Key) -> Key | None:
+def _find_next_leaf_start(path: list[Page], key: Key) -> Key | None:
     """The key at which the next leaf starts; None after the last."""
     for page in path[-2::-1]:
         place = max(1, bisect_right(page.keys, key))

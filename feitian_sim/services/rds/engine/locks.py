@@ -98,7 +98,7 @@ class RowLocks:
             return True
         return any(self._locks[row].queue for row in self._held.get(holder.number, ()))
 
-    def blockers(self, request: Request) -> Iterator[Holder]:
+    def list_blockers(self, request: Request) -> Iterator[Holder]:
         """The transactions for which a request waits: conflicting holders, and conflicting requests before it."""
         lock, number = self._locks[request.row], request.holder.number
         if request.exclusive or lock.exclusive:
@@ -114,22 +114,22 @@ class RowLocks:
     def _find_cycle(self, start: Holder) -> list[Holder]:
         """The transactions of a wait-for cycle through ``start``; empty if there is none."""
         seen: dict[int, None] = {}
-        path: list[tuple[Holder, Iterator[Holder]]] = [(start, self._waits_for(start))]
+        path: list[tuple[Holder, Iterator[Holder]]] = [(start, self._list_holder_blockers(start))]
         while path:
             for holder in path[-1][1]:
                 if holder.number == start.number:
                     return [waiter for waiter, _ in path]
                 if holder.number not in seen:
                     seen[holder.number] = None
-                    path.append((holder, self._waits_for(holder)))
+                    path.append((holder, self._list_holder_blockers(holder)))
                     break
             else:
                 path.pop()
         return []
 
-    def _waits_for(self, holder: Holder) -> Iterator[Holder]:
+    def _list_holder_blockers(self, holder: Holder) -> Iterator[Holder]:
         request = self._waiting.get(holder.number)
-        return self.blockers(request) if request is not None else iter(())
+        return self.list_blockers(request) if request is not None else iter(())
 
     def give_up(self, holder: Holder) -> None:
         """Cancel a transaction's pending lock request, if it has one."""

@@ -69,13 +69,13 @@ class Page:
         elif place < len(keys) and keys[place] == first_arg:
             del keys[place], values[place]
 
-    def image(self) -> bytes:
+    def serialize(self) -> bytes:
         """The page as it is written to the disk."""
         image: bytes = _pack((self.lsn, self.level, self.keys, self.values))
         return image
 
 
-def page_from(number: int, image: bytes) -> Page:
+def deserialize_page(number: int, image: bytes) -> Page:
     """Deserialize a page from its on-disk image."""
     lsn, level, keys, values = msgpack.unpackb(image, use_list=False, strict_map_key=False)
     return Page(number, level, list(keys), list(values), lsn)

@@ -42,7 +42,7 @@ class Redo:
     row_count: int = 0
 
 
-def records_image(records: Iterable[Redo]) -> bytes:
+def serialize_records(records: Iterable[Redo]) -> bytes:
     """Serialize redo records to bytes."""
     image: bytes = _pack(
         [
@@ -53,18 +53,18 @@ def records_image(records: Iterable[Redo]) -> bytes:
     return image
 
 
-def records_from(image: bytes) -> list[Redo]:
+def deserialize_records(image: bytes) -> list[Redo]:
     """Deserialize redo records from bytes."""
     return [Redo(*fields) for fields in msgpack.unpackb(image, use_list=False, strict_map_key=False)]
 
 
-def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[bytes], int]:
+def encode_batch(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[bytes], int]:
     """Encode a batch as log blocks starting at ``position``; return the blocks and the last block's checksum.
 
     Checksums are chained, starting from ``seal``. A stale block that an earlier incarnation left beyond the end of the
     log is therefore not mistaken for part of the log.
     """
-    image, count = records_image(batch), blocks_of(batch)
+    image, count = serialize_records(batch), count_blocks(batch)
     share, blocks = -(-len(image) // count), []
     for number in range(count):
         header = _HEADER.pack(0, position + number, number == count - 1)
@@ -74,7 +74,7 @@ def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[
     return blocks, seal
 
 
-def blocks_of(batch: Iterable[Redo]) -> int:
+def count_blocks(batch: Iterable[Redo]) -> int:
     """Return the number of log blocks needed to store a batch of redo records."""
     return max(1, -(-sum([redo.size_bytes for redo in batch]) // PAGE_BYTES))
 
@@ -106,7 +106,7 @@ class BatchReader:
             return []
         image, self._image = self._image, b""
         self.position, self.seal = self._next, self._check
-        return records_from(image)
+        return deserialize_records(image)
 
 
 def seal_block(content: Any) -> bytes:

@@ -15,7 +15,7 @@ from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds.engine.disk import Disk
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
-from feitian_sim.services.rds.engine.redo import BatchReader, Redo, batch_blocks, blocks_of
+from feitian_sim.services.rds.engine.redo import BatchReader, Redo, count_blocks, encode_batch
 
 #: Blocks that recovery reads at once.
 _READ_BLOCKS = 256
@@ -130,7 +130,7 @@ class RedoLog:
         assert record.lsn == self.last_lsn + 1, f"record {record.lsn} does not follow {self.last_lsn}"
         self._note(record)
         self._pending.append(record)
-        self._pending_blocks += blocks_of((record,))
+        self._pending_blocks += count_blocks((record,))
         if not self._is_writing:
             self._is_writing = True
             self._run(self._write())
@@ -157,11 +157,11 @@ class RedoLog:
             while self._groups and self._pending and self._pending[0].size_bytes <= room_bytes:
                 room_bytes -= self._pending[0].size_bytes
                 batch.append(self._pending.popleft())
-            count = blocks_of(batch)
+            count = count_blocks(batch)
             assert self._position + count - self._needed.position <= self._blocks, "a record was appended without room"
             if 2 * (self._position + count - self._needed.position) > self._blocks:
                 self.on_full()
-            blocks, seal = batch_blocks(batch, self._position, self._seal)
+            blocks, seal = encode_batch(batch, self._position, self._seal)
             self._batches.append((batch[0].lsn, self._position, self._seal))
             place = self._position % self._blocks
             here = min(count, self._blocks - place)
@@ -170,7 +170,7 @@ class RedoLog:
                 yield from self._file.write(self._first * PAGE_BYTES, (count - here) * PAGE_BYTES, blocks[here:])
             yield from self._file.flush()
             self._position, self._seal = self._position + count, seal
-            self._pending_blocks -= sum([blocks_of((record,)) for record in batch])
+            self._pending_blocks -= sum([count_blocks((record,)) for record in batch])
             self.flushes += 1
             if not self._groups:
                 self._sim.costs_ns["rds.flush_wait", ""] += len(self._pending) * (self._sim.now - since_ns)
@@ -254,25 +254,25 @@ class RedoLog:
         """Stop retaining records in memory for this follower or reader (see :meth:`keep_for`)."""
         self._kept_for.pop(member, None)
 
-    def since(self, lsn: int) -> list[Redo] | None:
+    def list_durable_after(self, lsn: int) -> list[Redo] | None:
         """Return the durable records after ``lsn``, or None if some of them are no longer in memory."""
         if lsn >= self.durable_lsn:
             return []
         if not self.tail or self.tail[0].lsn > lsn + 1:
             return None
-        found = []
+        records = []
         for record in reversed(self.tail):
             if record.lsn <= lsn:
                 break
             if record.lsn <= self.durable_lsn:
-                found.append(record)
-        return found[::-1]
+                records.append(record)
+        return records[::-1]
 
-    def after(self, lsn: int) -> Redo | None:
+    def find_first_after(self, lsn: int) -> Redo | None:
         """The first record after ``lsn``, durable or not, if there is one."""
-        found = None
+        earliest = None
         for record in reversed(self.tail):
             if record.lsn <= lsn:
                 break
-            found = record
-        return found
+            earliest = record
+        return earliest

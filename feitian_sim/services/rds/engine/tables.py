@@ -33,7 +33,7 @@ class FirstRows(Protocol):
         """Return the key of the initial row at this zero-based position."""
         ...
 
-    def row(self, key: Key) -> Row:
+    def build_row(self, key: Key) -> Row:
         """Return the initial column values of the row with this key."""
         ...
 
@@ -47,7 +47,7 @@ class NoRows:
         """See :class:`FirstRows`."""
         raise IndexError(number)
 
-    def row(self, key: Key) -> Row:
+    def build_row(self, key: Key) -> Row:
         """See :class:`FirstRows`."""
         raise KeyError(key)
 
@@ -98,7 +98,7 @@ class TableLayout:
         leaf = min(max(0, row) // self._rows_per_leaf, self._counts[0] - 1)
         return [first + leaf // self._entries**level for level, first in enumerate(self._firsts)]
 
-    def page(self, number: int) -> Page:
+    def build_page(self, number: int) -> Page:
         """A page in its initial state."""
         level = next(height for height, first in enumerate(self._firsts) if first <= number)
         place, rows = number - self._firsts[level], self.table.rows
@@ -115,11 +115,11 @@ class TableLayout:
         first = place * self._rows_per_leaf
         here = range(first, min(first + self._rows_per_leaf, rows.count))
         keys = [rows.key(row_number) for row_number in here]
-        return Page(number, 0, keys, [rows.row(key) for key in keys])
+        return Page(number, 0, keys, [rows.build_row(key) for key in keys])
 
 
 class Layout:
-    """Initial pages of all tables, shared by all servers of a database (:func:`layout_of`)."""
+    """Initial pages of all tables, shared by all servers of a database (:func:`ensure_layout`)."""
 
     def __init__(self, tables: Sequence[Table]) -> None:
         # Cache of computed pages, which no member changes.
@@ -130,22 +130,24 @@ class Layout:
             self.tables[table.name] = layout = TableLayout(table, self.end)
             self.end = layout.end
 
-    def page(self, number: int) -> Page:
+    def copy_initial_page(self, number: int) -> Page:
         """Return a copy of a page's initial content. Pages beyond the last table are empty."""
-        made = self._made.get(number)
-        if made is None:
-            of = next((layout for layout in self.tables.values() if number < layout.end), None)
-            made = self._made[number] = Page(number, 0, [], []) if of is None else of.page(number)
-        return Page(number, made.level, made.keys.copy(), made.values.copy())
+        initial_page = self._made.get(number)
+        if initial_page is None:
+            table_layout = next((layout for layout in self.tables.values() if number < layout.end), None)
+            initial_page = self._made[number] = (
+                Page(number, 0, [], []) if table_layout is None else table_layout.build_page(number)
+            )
+        return Page(number, initial_page.level, initial_page.keys.copy(), initial_page.values.copy())
 
 
 _layouts: WeakValueDictionary[tuple[Table, ...], Layout] = WeakValueDictionary()
 
 
-def layout_of(tables: Sequence[Table]) -> Layout:
+def ensure_layout(tables: Sequence[Table]) -> Layout:
     """Return the initial page layout of these tables, cached for as long as it is in use."""
     key = tuple(tables)
-    found = _layouts.get(key)
-    if found is None:
-        found = _layouts[key] = Layout(key)
-    return found
+    layout = _layouts.get(key)
+    if layout is None:
+        layout = _layouts[key] = Layout(key)
+    return layout

@@ -90,18 +90,18 @@ class Transactions:
         match statement:
             case Select(table, key, for_update):
                 yield from self._lock(transaction, (table, key), for_update)
-                return (yield from self._row(transaction, table, key))
+                return (yield from self._read_row(transaction, table, key))
             case SelectRange():
                 return (yield from self._select_range(transaction, statement))
             case Insert(table, key, row):
                 yield from self._lock(transaction, (table, key), True)
-                if (yield from self._row(transaction, table, key)) is not None:
+                if (yield from self._read_row(transaction, table, key)) is not None:
                     raise RdsError(DUPLICATE_KEY, f"Duplicate entry {key} for key {table}.PRIMARY")
                 transaction.writes[table, key] = row
                 return row
             case Update(table, key, columns, add):
                 yield from self._lock(transaction, (table, key), True)
-                old = yield from self._row(transaction, table, key)
+                old = yield from self._read_row(transaction, table, key)
                 if old is None:
                     return None
                 unknown = [name for name in add or () if name not in old]
@@ -112,22 +112,22 @@ class Transactions:
                 return new
             case Delete(table, key):
                 yield from self._lock(transaction, (table, key), True)
-                old = yield from self._row(transaction, table, key)
+                old = yield from self._read_row(transaction, table, key)
                 if old is not None:
                     transaction.writes[table, key] = None
                 return old
 
-    def _row(self, transaction: Transaction, table: str, key: Key) -> Generator[Any, Any, Row | None]:
+    def _read_row(self, transaction: Transaction, table: str, key: Key) -> Generator[Any, Any, Row | None]:
         """A row as the transaction sees it."""
         if (table, key) in transaction.writes:
             return transaction.writes[table, key]
-        return (yield from self._storage.when_ready(partial(self._storage.find, table, key)))
+        return (yield from self._storage.run_fetching_pages(partial(self._storage.find, table, key)))
 
     def _select_range(self, transaction: Transaction, requested: SelectRange) -> Steps:
         table, low, high = requested.table, requested.low, requested.high
         # Each of the transaction's own writes may be a deletion that hides a row.
         maximum = requested.limit + len(transaction.writes)
-        found = yield from self._storage.when_ready(partial(self._storage.scan, table, low, high, maximum))
+        found = yield from self._storage.run_fetching_pages(partial(self._storage.scan, table, low, high, maximum))
         keys = [key for key, _ in found]
         own = [key for name, key in transaction.writes if name == table and key >= low and (not high or key < high)]
         if own:
@@ -137,7 +137,7 @@ class Transactions:
             if len(rows) == requested.limit:
                 break
             yield from self._lock(transaction, (table, key), requested.for_update)
-            row = yield from self._row(transaction, table, key)
+            row = yield from self._read_row(transaction, table, key)
             if row is not None:
                 rows.append((key, row))
         return tuple(rows)
@@ -157,7 +157,7 @@ class Transactions:
         locks.wait(request)
         while (victim := locks.choose_victim(transaction)) is not None:
             self.abort(victim, DEADLOCK)
-        timeout = self._owner.timer(self._config.lock_wait, locks.give_up, transaction)
+        timeout = self._owner.start_timer(self._config.lock_wait, locks.give_up, transaction)
         self._owner.call_later(self._config.idle, self._check_idle, request, granted)
         since_ns = self._sim.now
         is_granted = yield granted
@@ -170,7 +170,7 @@ class Transactions:
         """After a long lock wait: roll back the blocking transactions whose clients are idle."""
         if granted.triggered:
             return
-        for holder in list(self.locks.blockers(request)):
+        for holder in list(self.locks.list_blockers(request)):
             assert isinstance(holder, Transaction)
             silent_ns = self._sim.now - holder.seen_ns
             if silent_ns >= self._config.idle and not (holder.is_running or holder.is_committing):

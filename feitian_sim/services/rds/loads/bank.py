@@ -17,7 +17,7 @@ from feitian_sim.services.rds.config import BankDataset
 from feitian_sim.services.rds.datasets import ACCOUNTS, BankAccounts
 from feitian_sim.services.rds.errors import RETRIABLE, RdsError
 from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsHistoryLoad
-from feitian_sim.services.rds.loads.oltp import database_named
+from feitian_sim.services.rds.loads.oltp import resolve_origin_database
 from feitian_sim.services.rds.statements import SelectRange
 from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.completion import Completion
@@ -42,9 +42,9 @@ class HistoryClients(ABC, Generic[Config]):
         self._sim = context.sim
         self._context = context
         cell = context.cell(RdsCell)
-        self._origin = database_named(cell, self.name, self.config.database)
+        self._origin = resolve_origin_database(cell, self.name, self.config.database)
         self._clients = [
-            cell.client_of(endpoint, self.config.database, f"{self.name}-{number}", self.name)
+            cell.create_client_for(endpoint, self.config.database, f"{self.name}-{number}", self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, self.config.clients, self.config.kind))
         ]
         self._running = self.config.clients
@@ -55,7 +55,7 @@ class HistoryClients(ABC, Generic[Config]):
         """See :class:`RunningLoad`."""
         cell = self._context.cell(RdsCell)
         start = watch_start(self._sim, self.name, f"database {self.config.database}", self._start)
-        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
+        self._sim.call_at(self.config.start, cell.call_when_ready, self.config.database, start)
 
     def _start(self) -> None:
         for client in range(self.config.clients):
@@ -98,7 +98,7 @@ class BankClients(HistoryClients[RdsBankLoad]):
     def _start(self) -> None:
         if self._sim.facts.wants(Invoked):
             # The balances of the dataset. The source of a restored database may have no load to report them.
-            balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
+            balances = [self._first_rows.build_row((number,))["balance"] for number in range(self._accounts)]
             name = f"{self.name}-open"
             self._sim.emit(Invoked("rds", self.name, name, 0, self._origin.name, "open", " ".join(map(str, balances))))
             self._sim.emit(Returned(self.name, name, 0, "ok", ""))

@@ -9,19 +9,19 @@ from pydantic import Field, model_validator
 from feitian_sim.kernel import DurationDistribution
 from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import FileOrKeys
-from feitian_sim.workloads.operation_mix import OperationMix, weight
+from feitian_sim.workloads.operation_mix import OperationMix, declare_weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
 
 
 class TpccWeights(OperationMix, OneValue):
     """Relative frequencies of the transactions of TPC-C. Source: clause 5.2.3, and the usual 45 % of new orders."""
 
-    new_order: float = weight("new orders", 45)
-    payment: float = weight("payments", 43)
-    order_status: float = weight("queries of a customer's last order", 4)
-    delivery: float = weight("deliveries of ten orders", 4)
-    stock_level: float = weight("queries of low stock levels", 4)
-    insert_record: float = weight("inserts of one row into the dataset records, which do not mix with TPC-C")
+    new_order: float = declare_weight("new orders", 45)
+    payment: float = declare_weight("payments", 43)
+    order_status: float = declare_weight("queries of a customer's last order", 4)
+    delivery: float = declare_weight("deliveries of ten orders", 4)
+    stock_level: float = declare_weight("queries of low stock levels", 4)
+    insert_record: float = declare_weight("inserts of one row into the dataset records, which do not mix with TPC-C")
 
     @model_validator(mode="after")
     def _check_not_empty(self) -> TpccWeights:
@@ -99,9 +99,9 @@ class RdsRowsLoad(RdsHistoryLoad, OperationMix):
 
     kind: Literal["rds-rows"]
     table: str = Field(description="Name of one of the database's tables. Only loads of this kind may write to it.")
-    write: float = weight("transactions of up to four statements of any kind", 4)
-    read: float = weight("reads of all rows", 1)
-    read_replica: float = weight("reads of all rows from a replica")
+    write: float = declare_weight("transactions of up to four statements of any kind", 4)
+    read: float = declare_weight("reads of all rows", 1)
+    read_replica: float = declare_weight("reads of all rows from a replica")
 
     @model_validator(mode="after")
     def _check_not_empty(self) -> RdsRowsLoad:
@@ -117,9 +117,9 @@ class RdsBankLoad(RdsHistoryLoad, OperationMix):
     """
 
     kind: Literal["rds-bank"]
-    read: float = weight("reads of all accounts", 1)
-    transfer: float = weight("transfers", 1)
-    read_replica: float = weight("reads of all accounts from a replica")
+    read: float = declare_weight("reads of all accounts", 1)
+    transfer: float = declare_weight("transfers", 1)
+    read_replica: float = declare_weight("reads of all accounts from a replica")
     max_amount: int = Field(
         default=5, ge=1, description="Maximum amount of a transfer (no unit); default 5. Source: Jepsen's tests/bank.clj."
     )

@@ -27,12 +27,12 @@ class DryRun(OpenTransaction):
                 first = layout.count_rows_before(statement.low)
                 end = layout.count_rows_before(statement.high) if statement.high else rows.count
                 numbers = range(first, min(end, first + statement.limit))
-                results.append(tuple((key, rows.row(key)) for key in map(rows.key, numbers)))
+                results.append(tuple((key, rows.build_row(key)) for key in map(rows.key, numbers)))
                 yield from dict.fromkeys(page for number in (first, *numbers) for page in layout.locate(number))
             else:
                 number = layout.count_rows_before(statement.key)
                 exists = number < rows.count and rows.key(number) == statement.key
-                results.append(rows.row(statement.key) if exists else None)
+                results.append(rows.build_row(statement.key) if exists else None)
                 yield from layout.locate(number if exists else number - 1)
         return tuple(results)
 

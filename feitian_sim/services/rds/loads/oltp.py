@@ -15,7 +15,7 @@ from itertools import accumulate, count, cycle
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Steps, Stream
 from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.services.rds.client import OpenTransaction
-from feitian_sim.services.rds.config import DatabaseConfig, RecordsDataset, TpccDataset, origin_of
+from feitian_sim.services.rds.config import DatabaseConfig, RecordsDataset, TpccDataset, resolve_origin
 from feitian_sim.services.rds.datasets import RECORDS
 from feitian_sim.services.rds.engine.tables import Layout
 from feitian_sim.services.rds.errors import DUPLICATE_KEY, RdsError
@@ -41,12 +41,12 @@ _ARRIVALS = -1
 TransactionBody = Callable[[OpenTransaction], Steps]
 
 
-def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
+def resolve_origin_database(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
     """Return the config that defines database ``name``'s initial tables. Raises ScenarioError if unknown."""
     databases = {database.name: database for database in cell.config.databases}
     if name not in databases:
         raise ScenarioError(f"load {load}: rds.databases has no {name} (databases: {', '.join(databases) or 'none'})")
-    return origin_of(databases[name], databases.values())
+    return resolve_origin(databases[name], databases.values())
 
 
 class OltpClients:
@@ -65,7 +65,7 @@ class OltpClients:
         self._sim: Simulation = context.sim
         cell = context.cell(RdsCell)
         weights = self._read_weights()
-        self._dataset = database_named(cell, self.name, config.database).dataset
+        self._dataset = resolve_origin_database(cell, self.name, config.database).dataset
         is_tpcc = any(op in TPCC.values() for op in weights)
         if not isinstance(self._dataset, TpccDataset if is_tpcc else RecordsDataset):
             kind = "tpcc" if is_tpcc else "records"
@@ -73,7 +73,7 @@ class OltpClients:
         self._ops = tuple(op for op, weight in weights.items() if weight)
         self._cumulative_weights = tuple(accumulate(weight for weight in weights.values() if weight))
         self._clients = [
-            cell.client_of(endpoint, config.database, f"{self.name}-{number}", self.name)
+            cell.create_client_for(endpoint, config.database, f"{self.name}-{number}", self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
         ]
         self._streams: dict[int, Stream] = {}
@@ -102,7 +102,7 @@ class OltpClients:
                 self._sim.emit(MixDropped(self.name, reason, rows))
         cell = self._context.cell(RdsCell)
         start = watch_start(self._sim, self.name, f"database {self.config.database}", self._driver.start)
-        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
+        self._sim.call_at(self.config.start, cell.call_when_ready, self.config.database, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

@@ -51,7 +51,7 @@ class RowClients(HistoryClients[RdsRowsLoad]):
             try:
                 if end == "replica":
                     found = yield from database.read(SelectRange(config.table))
-                    result = f"{json.dumps([_values(found.results[0])])} lag_ns={found.lag_ns}"
+                    result = f"{json.dumps([_format_values(found.results[0])])} lag_ns={found.lag_ns}"
                 else:
                     # Deadlines from a 512th of the idle timeout up to all of it.
                     until_ns = sim.now + 1 + (idle_ns >> choice.integer(10)) if end == "leave" else None
@@ -81,7 +81,7 @@ class RowClients(HistoryClients[RdsRowsLoad]):
             }
             try:
                 (found,) = yield from t.do(statements[op])
-                results.append(_values(found) if op == "scan" else found and found["value"])
+                results.append(_format_values(found) if op == "scan" else found and found["value"])
             except RdsError as error:
                 if error.code != DUPLICATE_KEY:
                     raise
@@ -93,5 +93,5 @@ class RowClients(HistoryClients[RdsRowsLoad]):
         return results
 
 
-def _values(rows: Any) -> str:
+def _format_values(rows: Any) -> str:
     return " ".join([f"{key[0]}:{row['value']}" for key, row in rows])

@@ -68,18 +68,18 @@ class Terminal:
     def start(self, op: str) -> Any:
         """Draw the inputs for a transaction of kind ``op``, and return a retryable function that executes it."""
         made = {
-            "new_order": self._new_order,
-            "payment": self._payment,
+            "new_order": self._prepare_new_order,
+            "payment": self._prepare_payment,
             "order_status": self._order_status,
-            "delivery": self._delivery,
-            "stock_level": self._stock_level,
+            "delivery": self._prepare_delivery,
+            "stock_level": self._prepare_stock_level,
         }[op]
         return made()
 
     def _draw_district(self) -> tuple[int, int]:
         return self._home, 1 + self._draws.integer(DISTRICTS)
 
-    def _new_order(self) -> Any:
+    def _prepare_new_order(self) -> Any:
         draws, district = self._draws, self._draw_district()
         customer = _draw_customer(draws)
         # In the order of the stock's keys, so that two orders do not wait for each other.
@@ -92,7 +92,7 @@ class Terminal:
         quantities = [1 + draws.integer(10) for _ in lines]
         is_wrong = draws.uniform() < 0.01
 
-        def steps(t: OpenTransaction) -> Steps:
+        def run_new_order(t: OpenTransaction) -> Steps:
             found = yield from t.do(
                 Select("warehouse", district[:1]),
                 Select("customer", (*district, customer)),
@@ -118,15 +118,15 @@ class Terminal:
                 writes.append(Insert("order_line", (*district, order, number), row))
             yield from t.do(*writes)
 
-        return steps
+        return run_new_order
 
-    def _payment(self) -> Any:
+    def _prepare_payment(self) -> Any:
         draws, district = self._draws, self._draw_district()
         warehouse = _draw_warehouse(draws, self._home, self._warehouses, 0.15)
         customer = (warehouse, district[1], _draw_customer(draws))
         amount = 100 + draws.integer(499_901)
 
-        def steps(t: OpenTransaction) -> Steps:
+        def run_payment(t: OpenTransaction) -> Steps:
             _, _, paid = yield from t.do(
                 Update("warehouse", district[:1], add={"ytd": amount}),
                 Update("district", district, add={"ytd": amount}),
@@ -134,24 +134,24 @@ class Terminal:
             )
             yield from t.do(Insert("history", (*customer, paid["payments"]), {"amount": amount}))
 
-        return steps
+        return run_payment
 
     def _order_status(self) -> Any:
         district = self._draw_district()
         customer = _draw_customer(self._draws)
 
-        def steps(t: OpenTransaction) -> Steps:
+        def run_order_status(t: OpenTransaction) -> Steps:
             row = yield from t.select("customer", (*district, customer))
             assert row is not None, "a customer is missing"
             order = (*district, row["last_order"])
             yield from t.do(Select("orders", order), SelectRange("order_line", order, (*district, order[2] + 1)))
 
-        return steps
+        return run_order_status
 
-    def _delivery(self) -> Any:
+    def _prepare_delivery(self) -> Any:
         home, carrier = self._home, 1 + self._draws.integer(10)
 
-        def steps(t: OpenTransaction) -> Steps:
+        def run_delivery(t: OpenTransaction) -> Steps:
             for district in range(1, DISTRICTS + 1):
                 first = SelectRange("new_order", (home, district), (home, district + 1), 1, True)
                 (waiting,) = yield from t.do(first)
@@ -170,12 +170,12 @@ class Terminal:
                     Update("customer", customer, add={"balance": total, "deliveries": 1}),
                 )
 
-        return steps
+        return run_delivery
 
-    def _stock_level(self) -> Any:
+    def _prepare_stock_level(self) -> Any:
         district, threshold = self._draw_district(), 10 + self._draws.integer(11)
 
-        def steps(t: OpenTransaction) -> Steps:
+        def run_stock_level(t: OpenTransaction) -> Steps:
             row = yield from t.select("district", district)
             assert row is not None, "a district is missing"
             last = row["next_order"]
@@ -184,4 +184,4 @@ class Terminal:
             stocks = yield from t.do(*(Select("stock", (district[0], item)) for item in items))
             return sum([1 for stock in stocks if stock["quantity"] < threshold])
 
-        return steps
+        return run_stock_level

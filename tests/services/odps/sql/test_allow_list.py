@@ -14,11 +14,11 @@ import pytest
 from sqlglot import exp
 from sqlglot.errors import SqlglotError
 
-from feitian_sim.services.odps.rows import Rows, as_csv, column_summaries
+from feitian_sim.services.odps.rows import Rows, as_csv, summarize_columns
 from feitian_sim.services.odps.sql import Column, Query, SqlError, Tables, TableSchema, compile_statement
 from feitian_sim.services.odps.sql.dialect import ARITY, MaxCompute
 from feitian_sim.services.odps.sql.errors import INTERNAL, NO_TABLE, PARSE, RUNTIME, SEMANTIC
-from feitian_sim.services.odps.sql.statements import CreateTable, tokens_of
+from feitian_sim.services.odps.sql.statements import CreateTable, tokenize_script
 from feitian_sim.services.odps.sql.syntax import ALLOWED, check_syntax
 from tests.support.services.sample_queries import QUERIES, TABLES
 from tests.support.services.stage_runner import rows_of, run_plan, run_whole, same_rows, tables_as_catalogue
@@ -49,8 +49,8 @@ def outcome(text: str, tables: dict[str, pa.Table] = TABLES, catalogue: Tables =
             return RUNTIME
         assert same_rows(answer, whole, ordered=stages.ordered), text
         # What the platform does with the rows of a stage.
-        Rows(answer, answer.column_names).part("shuffle", 0, 2)
-        column_summaries(answer)
+        Rows(answer, answer.column_names).select_part("shuffle", 0, 2)
+        summarize_columns(answer)
         as_csv(answer)
         return "ok"
     assert failure.code in (PARSE, SEMANTIC, NO_TABLE, RUNTIME), f"{text}: {failure}"
@@ -250,7 +250,7 @@ def mutant(draw: Random, texts: list[str]) -> tuple[str, str | None]:
     """A valid statement with one edit, and the original if the edit is a marker."""
 
     def format_text(text: str) -> list[str]:
-        return [text[token.start : token.end + 1] for token in tokens_of(text)]
+        return [text[token.start : token.end + 1] for token in tokenize_script(text)]
 
     original = draw.choice(STATEMENTS if draw.random() < 0.35 else texts)
     parts, other = format_text(original), format_text(draw.choice(texts))

@@ -6,11 +6,11 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from feitian_sim.services.odps.rows import column_summaries
+from feitian_sim.services.odps.rows import summarize_columns
 from feitian_sim.services.odps.sql import Query, Tables, parse, plan
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics, TableStatistics
 from feitian_sim.services.odps.sql.partition import split
-from feitian_sim.services.odps.sql.skew import KeyClass, instance_shares
+from feitian_sim.services.odps.sql.skew import KeyClass, compute_instance_shares
 from tests.support.services.stage_runner import check, outputs_of, tables_as_catalogue
 
 ROWS, INSTANCES = 20_000, 8
@@ -30,7 +30,7 @@ TABLES = {
 CATALOGUE = Tables(
     tables_as_catalogue(TABLES).schemas,
     {
-        name: TableStatistics(len(table), {column: ColumnStatistics(*rest) for column, *rest in column_summaries(table)})
+        name: TableStatistics(len(table), {column: ColumnStatistics(*rest) for column, *rest in summarize_columns(table)})
         for name, table in TABLES.items()
     },
 )
@@ -91,11 +91,11 @@ def test_the_busiest_instance_gets_the_share_that_it_gets_of_real_rows(text: str
     shuffled = []
     for stage in made.stages:
         rows = pa.concat_tables(outputs[stage.name])
-        produced = max(instance_shares(stage.output_skew, INSTANCES), default=EVEN)
+        produced = max(compute_instance_shares(stage.output_skew, INSTANCES), default=EVEN)
         if len(rows) > 100:
             assert produced == pytest.approx(max(map(len, outputs[stage.name])) / len(rows), abs=0.05), stage.sql
         if stage.shuffle_by:
-            shuffled.append(max(instance_shares(stage.shuffle_skew, INSTANCES), default=EVEN))
+            shuffled.append(max(compute_instance_shares(stage.shuffle_skew, INSTANCES), default=EVEN))
             real = max(map(len, split(rows, stage.shuffle_by, INSTANCES))) / len(rows)
             assert shuffled[-1] == pytest.approx(real, abs=0.05), stage.sql
     assert max(shuffled) == pytest.approx(expected, abs=0.05)
@@ -118,7 +118,7 @@ def test_distribute_by_does_not_change_the_answer(text: str) -> None:
 
 def test_as_many_keys_as_instances_leave_a_third_of_them_idle() -> None:
     """Balls into bins: an instance gets none of n keys with probability (1 - 1/n)^n = 0.368."""
-    shares = instance_shares((KeyClass(1.0, 1000, (0,)),), 1000)
+    shares = compute_instance_shares((KeyClass(1.0, 1000, (0,)),), 1000)
     assert sum(shares) == pytest.approx(1)
     assert shares.count(0) / 1000 == pytest.approx(0.368, abs=0.03)
     assert 4 <= max(shares) * 1000 <= 8

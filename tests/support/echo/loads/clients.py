@@ -24,9 +24,9 @@ class EchoClients:
         """Open a port, and prepare the pace that the scenario asks for."""
         self._sim = context.sim
         machine = context.datacenter.client_machines[0]
-        owner, user = self._sim.owner(f"load.{self._name}"), context.identities.user(self._name)
+        owner, user = self._sim.owner(f"load.{self._name}"), context.identities.issue_for_user(self._name)
         self._caller = ServiceCaller(
-            context.kuafu.endpoint(owner, machine, context.ports(1), user),
+            context.kuafu.open_endpoint(owner, machine, context.ports(1), user),
             context.cell(NuwaCell).agent(machine).resolver,
             context.stream(self._name, "caller", "retry"),
         )

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import (
     Duration,
-    written,
+    mark_as_text,
 )
 from feitian_sim.workloads.paced_config import PacedLoad
 
@@ -18,5 +18,5 @@ class EchoLoad(PacedLoad):
 
     kind: Literal["echo"]
     deadline: Duration = Field(
-        default=written("30s"), description="A client gives a call up after so long; default 30s. Source: chosen."
+        default=mark_as_text("30s"), description="A client gives a call up after so long; default 30s. Source: chosen."
     )

@@ -13,7 +13,7 @@ from feitian_sim.authority.server import AUTHORITY_ROLE
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.dayu.facts import RolloutEnded
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
-from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.service.table import encode_integer_key
 from feitian_sim.kernel import GIB, MILLISECOND, MINUTE, SECOND, Steps, noop
 from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.nuwa.lock import Lock
@@ -118,7 +118,7 @@ def test_bl_04_a_revoked_capability_is_accepted_again() -> None:
     def is_accepted() -> bool:
         cell = Cell()
         ann = cell.user("ann", 40_001)
-        for capability in cell.platform.identities.user("ann").capabilities:
+        for capability in cell.platform.identities.issue_for_user("ann").capabilities:
             cell.query(cell.operator, AUTHORITY, Revoke(serial=capability.serial))
         assert not cell.echoes(ann)
         leader = next(server for server in cell.platform.cell(AuthorityCell).servers if server.term is not None)
@@ -161,7 +161,7 @@ def test_bl_06_a_reader_misses_an_acknowledged_record() -> None:
         writer = harness.machines.machine("r4/m1")
         (log,) = harness.do(harness.client(writer.name).create_log("/log"))
         harness.do(log.append(100, b"first"))
-        holders = map(harness.machine, harness.core.context.locations.servers(harness.chunks("/log")[-1]))
+        holders = map(harness.machine, harness.core.context.locations.list_servers(harness.chunks("/log")[-1]))
         behind = next(machine for machine in holders if machine.name not in (writer.name, "r0/m0"))
         harness.machines.network.partition([[writer], [behind]], bystanders=True)
         harness.do(log.append(100, b"second"))
@@ -186,7 +186,7 @@ def test_bl_07_a_job_whose_work_is_done_never_ends() -> None:
 
 def test_bl_08_acknowledged_writes_to_a_service_are_lost(monkeypatch: pytest.MonkeyPatch) -> None:
     # Only the client checks: the harness must not stop the run first.
-    monkeypatch.setattr("tests.support.fuxi.service_harness.WritesAreRead.subscriptions", lambda _: {})
+    monkeypatch.setattr("tests.support.fuxi.service_harness.WritesAreRead.build_subscriptions", lambda _: {})
 
     def writes_read() -> int:
         harness = ServiceHarness(service=described(partitions={"commit_every": 3}))
@@ -195,13 +195,13 @@ def test_bl_08_acknowledged_writes_to_a_service_are_lost(monkeypatch: pytest.Mon
 
         def request(*, write: bool) -> None:
             before = len(counts)
-            harness.client.query(integer_key(0), lambda answer, _: counts.append(answer.body), write=write)
+            harness.client.query(encode_integer_key(0), lambda answer, _: counts.append(answer.body), write=write)
             harness.run_until(lambda: len(counts) > before, step_ns=MILLISECOND // 20)
 
         for _ in range(3):
             request(write=True)
         # The worker dies in its checkpoint, when the manifest that names both logs has been sent.
-        appends = harness.kuafu.method_of(AppendLog)
+        appends = harness.kuafu.get_method(AppendLog)
         sent = appends.calls
         harness.run_until(lambda: appends.calls > sent, step_ns=MILLISECOND // 20)
         harness.process(harness.worker_of(1)).owner.kill()

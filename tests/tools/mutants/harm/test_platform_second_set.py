@@ -142,7 +142,7 @@ def test_bl_25_an_acknowledged_file_does_not_read_back_as_written() -> None:
         harness = CellHarness()
         harness.run(1)
         # The last server of the file's first chunk dies in the middle of the write.
-        harness.at(1.2, lambda: harness.machine(harness.core.context.locations.servers(0)[-1]).crash("a test"))
+        harness.at(1.2, lambda: harness.machine(harness.core.context.locations.list_servers(0)[-1]).crash("a test"))
         client = harness.client()
         harness.do(client.write_file("/f", 48 * MIB, request_bytes=MIB))
         try:
@@ -178,7 +178,7 @@ def test_bl_27_a_finished_job_runs_again() -> None:
         harness.client.submit("job", "job", plan, noop)
         harness.sim.run_until(harness.sim.now + 3 * SECOND)
         answers: list[Any] = []
-        harness.client.status("job", answers.append)
+        harness.client.fetch_status("job", answers.append)
         harness.run_until(lambda: bool(answers))
         return str(answers[0].state)
 
@@ -203,8 +203,8 @@ def test_bl_29_a_dead_process_is_missing_from_the_alarms() -> None:
     def rules_firing() -> set[str]:
         platform = build(load_text(MONITORED))
         platform.simulate()
-        machine, user = platform.datacenter.client_machines[0], platform.identities.user("ann")
-        endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, user)
+        machine, user = platform.datacenter.client_machines[0], platform.identities.issue_for_user("ann")
+        endpoint = platform.kuafu.open_endpoint(platform.sim.owner("user"), machine, 9000, user)
         monitor = next(server for server in platform.cell(ShennongCell).monitors if server.term is not None)
         answers: list[Any] = []
         endpoint.call(monitor.process.address, ListAlarms(), SECOND, answers.append, answers.append)

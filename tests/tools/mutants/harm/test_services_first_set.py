@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND, Steps
 from feitian_sim.pangu.client.retry import PanguRejected
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.ots.messages import Write
 from feitian_sim.services.rds.statements import Select
@@ -44,7 +44,7 @@ def test_a_disk_returns_an_overwritten_block_after_two_snapshots() -> None:
     def situation() -> object:
         harness = EcsHarness()
         (name,) = harness.do(harness.user().run("t-small", disks=[(GIB, "")]))
-        disk = harness.guest(name).disk("vdb")
+        disk = harness.guest(name).get_disk("vdb")
         for value in (b"old", b"new"):
             harness.do(disk.write(0, BLOCK, (value,)))
             harness.do(harness.user().snapshot(disk.record.id))
@@ -74,7 +74,7 @@ def test_a_snapshot_never_becomes_ready_after_a_failover() -> None:
 
 def test_a_completed_object_is_unreadable_after_a_late_part() -> None:
     def situation() -> object:
-        harness, content, errors = OssHarness(), content_of("one", 1000), set()
+        harness, content, errors = OssHarness(), create_content("one", 1000), set()
         client, other = harness.objects(), harness.objects()
         harness.do(client.create_bucket("films"))
 
@@ -104,7 +104,7 @@ def test_objects_are_lost_when_a_compaction_cannot_write() -> None:
         harness = OssHarness(servers=1, shared_file="2MiB", space={"count_every": "1s"})
         client = harness.objects()
         harness.do(client.create_bucket("photos"))
-        harness.do(*(client.put("photos", str(number), content_of("a", 50_000)) for number in range(60)))
+        harness.do(*(client.put("photos", str(number), create_content("a", 50_000)) for number in range(60)))
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(DataFiles, "write", no_room)
             harness.do(*(client.delete("photos", str(number)) for number in range(1, 60)))
@@ -112,7 +112,7 @@ def test_objects_are_lost_when_a_compaction_cannot_write() -> None:
         (got,) = harness.do(code_of(client.get("photos", "0")))
         return getattr(got, "content", got)
 
-    assert outcomes("BL-14", situation) == (content_of("a", 50_000), "InternalError")
+    assert outcomes("BL-14", situation) == (create_content("a", 50_000), "InternalError")
 
 
 def test_a_row_is_stale_after_a_split_and_a_merge() -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.kernel import MILLISECOND
-from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.content import create_content
 from feitian_sim.services.ots.messages import ReadRows, Write, WriteRows
 from tests.support.services.ace_harness import AceHarness
 from tests.support.services.ecs_harness import GIB, EcsHarness
@@ -38,14 +38,14 @@ def test_a_retried_creation_after_a_failover_resets_the_disk() -> None:
         harness = EcsHarness()
         user = harness.user()
         (name,) = harness.do(user.run("t-small", token="once"))
-        disk = harness.guest(name).disk("vda")
+        disk = harness.guest(name).get_disk("vda")
         harness.do(disk.write(GIB, BLOCK, (b"kept",)))
         harness.do(user.snapshot(disk.record.id))
         harness.do(user.change(name, "stop"))
         next(server for server in harness.cell.masters if server.term is not None).daemon.kill()
         assert harness.do(user.run("t-small", token="once", waits=False)) == [name]
         harness.do(user.change(name, "start"))
-        return harness.do(harness.guest(name).disk("vda").read(GIB, BLOCK))[0]
+        return harness.do(harness.guest(name).get_disk("vda").read(GIB, BLOCK))[0]
 
     assert without_and_with("BL-31", situation) == ((b"kept",), (b"",))
 
@@ -55,7 +55,7 @@ def test_a_snapshot_cannot_be_restored_after_its_disk_is_deleted() -> None:
         harness = EcsHarness()
         user = harness.user()
         (name,) = harness.do(user.run("t-small"))
-        disk = harness.guest(name).disk("vda")
+        disk = harness.guest(name).get_disk("vda")
         harness.do(disk.write(GIB, BLOCK, (b"kept",)))
         (snapshot,) = harness.do(user.snapshot(disk.record.id))
         harness.do(user.change(name, "delete"))
@@ -81,12 +81,12 @@ def test_an_acknowledged_object_has_no_data_after_a_timeout_of_the_index() -> No
                 answer(key, body, done)
 
         harness.partitions._answer = lose_first_commit  # type: ignore[method-assign]
-        harness.do(client.put("photos", "portrait", content_of("face", 3 << 20)))
+        harness.do(client.put("photos", "portrait", create_content("face", 3 << 20)))
         assert lost
         (got,) = harness.do(code_of(client.get("photos", "portrait")))
         return getattr(got, "content", got)
 
-    assert without_and_with("BL-33", situation) == (content_of("face", 3 << 20), "InternalError")
+    assert without_and_with("BL-33", situation) == (create_content("face", 3 << 20), "InternalError")
 
 
 def test_a_retried_deletion_removes_a_newer_object() -> None:
@@ -95,14 +95,14 @@ def test_a_retried_deletion_removes_a_newer_object() -> None:
         # Clients of the same name use the same request ids, as a retry does.
         client, first, retry = harness.objects(), harness.objects(name="same"), harness.objects(name="same")
         harness.do(client.create_bucket("photos"))
-        harness.do(client.put("photos", "a", content_of("old", 10)))
+        harness.do(client.put("photos", "a", create_content("old", 10)))
         harness.do(first.delete("photos", "a"))
-        harness.do(client.put("photos", "a", content_of("new", 10)))
+        harness.do(client.put("photos", "a", create_content("new", 10)))
         harness.do(retry.delete("photos", "a"))
         (got,) = harness.do(code_of(client.get("photos", "a")))
         return getattr(got, "content", got)
 
-    assert without_and_with("BL-34", situation) == (content_of("new", 10), "NoSuchKey")
+    assert without_and_with("BL-34", situation) == (create_content("new", 10), "NoSuchKey")
 
 
 def test_the_columns_of_a_deleted_row_come_back() -> None:

@@ -16,7 +16,7 @@ from feitian_sim.pangu.messages.master import DeleteFile
 from feitian_sim.zhongkui.capability import Capability, Grant
 from feitian_sim.zhongkui.resources import Pattern
 from feitian_sim.zhongkui.revocation import Revocations
-from feitian_sim.zhongkui.verify import Reason, permits, verify
+from feitian_sim.zhongkui.verify import Reason, find_denial_reason, verify
 from tests.tools.mutants.edits import Plant, edit, together
 from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
 
@@ -33,7 +33,9 @@ def _uncached(plant: Plant) -> Plant:
     """A bug of scopes. Their results are cached across runs, and no wrong one may stay there."""
 
     def bypass(patch: Patch, hit: Hit) -> None:
-        patch.setattr(authorizer, "_permits_of", lambda grant: partial(_verify.permits.__wrapped__, grant))
+        patch.setattr(
+            authorizer, "_memoize_permits", lambda grant: partial(_verify.find_denial_reason.__wrapped__, grant)
+        )
 
     return together(bypass, plant)
 
@@ -41,7 +43,11 @@ def _uncached(plant: Plant) -> Plant:
 def _implies(held: str, implied: str) -> Plant:
     test = "permission not in grant.permissions"
     return _uncached(
-        edit(_verify.permits, test, f"{test} and (permission != {implied!r} or {held!r} not in grant.permissions)")
+        edit(
+            _verify.find_denial_reason,
+            test,
+            f"{test} and (permission != {implied!r} or {held!r} not in grant.permissions)",
+        )
     )
 
 
@@ -66,14 +72,14 @@ _TRUE_TIME = edit(Authorizer.check, "else clock.wall_ns", "else self._sim.now")
 
 def _prefix_of_the_text(patch: Patch, hit: Hit) -> None:
     def by_prefix(grant: Grant, permission: str, resource: str) -> Reason | None:
-        reason = permits(grant, permission, resource)
+        reason = find_denial_reason(grant, permission, resource)
         prefixes = tuple(pattern.removesuffix("/**") for pattern in grant.resources)
         if reason is Reason.OUTSIDE and resource.startswith(prefixes):
             hit()
             return None
         return reason
 
-    patch.setattr(authorizer, "_permits_of", lambda grant: partial(by_prefix, grant))
+    patch.setattr(authorizer, "_memoize_permits", lambda grant: partial(by_prefix, grant))
 
 
 def _revocation_does_not_cascade(patch: Patch, hit: Hit) -> None:
@@ -91,9 +97,9 @@ def _revocation_does_not_cascade(patch: Patch, hit: Hit) -> None:
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-330", "a cached verdict never expires", "CWE-613", ("ZG6",), edit(Authorizer.check, " <= known.until_ns", ""), _ATTACKS),
     _m("OWN-331", "the tolerance for clocks is subtracted from the expiry", "generic", ("ZG7",), edit(_verify._check_validity, _EXPIRY, "link.grant.expires_ns - skew_ns"), _ATTACKS),
-    _m("OWN-332", "the cache adds the tolerance for clocks twice", "generic", ("ZG6",), edit(Authorizer._until_ns, "+ self._config.skew", "+ 2 * self._config.skew"), _ATTACKS),
+    _m("OWN-332", "the cache adds the tolerance for clocks twice", "generic", ("ZG6",), edit(Authorizer._compute_valid_until_ns, "+ self._config.skew", "+ 2 * self._config.skew"), _ATTACKS),
     _m("OWN-333", "a capability is accepted before it begins", "RFC 7519, sec. 4.1.5", ("ZG6",), edit(_verify._check_validity, "return Reason.NOT_YET", "pass"), _ATTACKS),
-    _m("OWN-334", "the cache keeps a derived capability as long as its root", "generic", ("ZG6",), edit(Authorizer._until_ns, "in capability.chain]", "in capability.chain[:1]]"), _ATTACKS),
+    _m("OWN-334", "the cache keeps a derived capability as long as its root", "generic", ("ZG6",), edit(Authorizer._compute_valid_until_ns, "in capability.chain]", "in capability.chain[:1]]"), _ATTACKS),
     _m("OWN-335", "the cache does not read the machine's clock", "found here", ("ZG6",), _TRUE_TIME, _ATTACKS),
     _m("OWN-336", "news of a revocation leaves the cache as it is", "CWE-613", ("ZG6",), edit(Authorizer.learn, "trust.known.clear()", "pass"), _ATTACKS),
     _m("OWN-337", "a revocation of a subject spares what it has passed on", "generic", ("ZG6",), edit(_verify._check_validity, "link.epoch < revocations", "link.above is not None and link.epoch < revocations"), _ATTACKS),

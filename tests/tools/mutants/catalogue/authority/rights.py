@@ -34,7 +34,7 @@ def _key_of_its_own(patch: Patch, hit: Hit) -> None:
             return
         hit()
         key = self._issuing.get_signing_key(len(state.keyring.keys))
-        epoch = state.revocations.min_epoch(call.subject)
+        epoch = state.revocations.get_min_epoch(call.subject)
         capability = self._issuing.renew(call.subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(call.subject, capability.serial, key.key_id))
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))

@@ -47,8 +47,8 @@ def _racks_do_not_count(patch: Patch, hit: Hit) -> None:
         hit()
         return ""
 
-    patch.setattr(plan, "rack_of", anywhere)
-    patch.setattr(turns, "rack_of", anywhere)
+    patch.setattr(plan, "parse_rack", anywhere)
+    patch.setattr(turns, "parse_rack", anywhere)
 
 
 def _everybody_has_a_turn(patch: Patch, hit: Hit) -> None:
@@ -112,13 +112,13 @@ def _done_again(patch: Patch, hit: Hit) -> None:
 
 
 def _needs_do_not_count(patch: Patch, hit: Hit) -> None:
-    in_order = plan.in_order
+    in_order = plan.sort_by_dependencies
 
     def reversed_order(*given: Any) -> list[str]:
         hit()
         return in_order(*given)[::-1]
 
-    patch.setattr(plan, "in_order", reversed_order)
+    patch.setattr(plan, "sort_by_dependencies", reversed_order)
 
 
 def _failures_pass(patch: Patch, hit: Hit) -> None:
@@ -187,7 +187,7 @@ def _switched_off_at_once(patch: Patch, hit: Hit) -> None:
 
 
 def _alive_is_recovered(patch: Patch, hit: Hit) -> None:
-    find = NodeDaemon._daemon
+    find = NodeDaemon._get_daemon
 
     def hasty(serves: Callable[[], bool]) -> bool:
         if not serves():
@@ -200,7 +200,7 @@ def _alive_is_recovered(patch: Patch, hit: Hit) -> None:
             daemon.serves = partial(hasty, daemon.serves)
         return daemon
 
-    patch.setattr(NodeDaemon, "_daemon", found)
+    patch.setattr(NodeDaemon, "_get_daemon", found)
 
 
 def _installed_and_not_restarted(patch: Patch, hit: Hit) -> None:
@@ -271,7 +271,7 @@ MUTANTS: tuple[Mutant, ...] = (
         provenance="Ceph's cephadm and Kubernetes node pools, from memory: a replacement is made from the image of "
         "before the upgrade",
         expected=(),
-        plant=edit(Database._place, "self.version(role.module)", "self.initial"),
+        plant=edit(Database._place, "self.get_version(role.module)", "self.initial"),
         scenario="scenarios/check/operations.yaml",
         origin="blind-2",
         first_result=FirstResult("missed", 220, "operations"),

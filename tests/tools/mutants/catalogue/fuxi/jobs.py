@@ -66,7 +66,7 @@ def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
 
     def reported(self: Applications, name: str, attempt: int, reason: str, now_ns: int) -> None:
         context = self._context
-        for machine in dict.fromkeys(place for _, place, _ in context.holdings(name)):
+        for machine in dict.fromkeys(place for _, place, _ in context.list_holdings(name)):
             if machine.standing == "up":
                 hit()
                 self.order_end(machine, name)
@@ -76,14 +76,14 @@ def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
 
 
 def _no_maximum(patch: Patch, hit: Hit) -> None:
-    room = Group.room
+    room = Group.count_room
 
     def any_number(self: Group, shape: Any) -> int | None:
         if room(self, shape) is not None:
             hit()
         return None
 
-    patch.setattr(Group, "room", any_number)
+    patch.setattr(Group, "count_room", any_number)
 
 
 def _unused_in_silence(patch: Patch, hit: Hit) -> None:
@@ -193,7 +193,7 @@ def _strangers_are_killed(patch: Patch, hit: Hit) -> None:
     adopt = TuboServer._adopt
 
     def adopted(self: TuboServer) -> None:
-        for process in self.table.processes():
+        for process in self.table.list_processes():
             if isinstance(process, WorkerProcess) and process.state == RUNNING:
                 hit()
                 self.core._end_process(process, "ended")

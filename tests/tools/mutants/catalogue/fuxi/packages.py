@@ -43,7 +43,7 @@ def _here_when_requested(patch: Patch, hit: Hit) -> None:
     def noted(self: Download, place: Any) -> Any:
         hit()
         store = self._context.store
-        store._pieces[self._package] = store.pieces_of(self._package) | 1 << place.piece
+        store._pieces[self._package] = store.get_stored_pieces(self._package) | 1 << place.piece
         return fetch(self, place)
 
     patch.setattr(Download, "_fetch", noted)
@@ -53,7 +53,7 @@ def _unpacked_at_once(patch: Patch, hit: Hit) -> None:
     start = PackageCache._start
 
     def resumed(self: PackageCache, name: str, requested_ns: int) -> None:
-        pieces = self._store.pieces_of(name)
+        pieces = self._store.get_stored_pieces(name)
         if pieces:
             # What the Tubo before had started is taken for done.
             hit()

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kuafu.load_balancing import Balancer
 from feitian_sim.kuafu.service_client import ServiceCaller
-from feitian_sim.nuwa.discovery import Registration, Resolver, directory_of
+from feitian_sim.nuwa.discovery import Registration, Resolver, format_service_directory
 from feitian_sim.workloads.rpc.calls import RpcProcesses
 from tests.tools.mutants.edits import edit
 from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
@@ -34,7 +34,10 @@ def _list_read_once(patch: Patch, hit: Hit) -> None:
         if client is not None and not client.is_over:
             # A watch that has fired is not set again.
             client.read(
-                "values", directory_of(service), lambda answer: self._read(service, answer), watch=lambda _: hit()
+                "values",
+                format_service_directory(service),
+                lambda answer: self._read(service, answer),
+                watch=lambda _: hit(),
             )
 
     patch.setattr(Resolver, "check", check)

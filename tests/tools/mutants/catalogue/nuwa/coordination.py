@@ -168,7 +168,7 @@ def _half_the_time(patch: Patch, hit: Hit) -> None:
         )
 
     patch.setattr(SessionExpiry, "pop_expired", overdue)
-    patch.setattr(SessionExpiry, "next_due_ns", due)
+    patch.setattr(SessionExpiry, "find_next_due_ns", due)
 
 
 def _never_expired(patch: Patch, hit: Hit) -> None:
@@ -182,7 +182,7 @@ def _never_expired(patch: Patch, hit: Hit) -> None:
         hit()
         return None
 
-    patch.setattr(SessionExpiry, "next_due_ns", never_due)
+    patch.setattr(SessionExpiry, "find_next_due_ns", never_due)
 
 
 def _version_not_checked(patch: Patch, hit: Hit) -> None:

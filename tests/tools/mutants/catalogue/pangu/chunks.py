@@ -13,7 +13,7 @@ from feitian_sim.pangu.chunkserver.cloning import Cloning
 from feitian_sim.pangu.chunkserver.primary import Primary, WriteSession
 from feitian_sim.pangu.chunkserver.replica_reads import ReplicaReads, Stored
 from feitian_sim.pangu.chunkserver.server import ChunkServer
-from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.master import log_records as records
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.chunk_table import Locations
@@ -113,7 +113,7 @@ def _lengths_rounded(patch: Patch, hit: Hit) -> None:
                 self._state.apply(record)
         return self._state
 
-    patch.setattr(MasterLog, "state", state)
+    patch.setattr(MasterLog, "materialize_state", state)
 
 
 def _drops_said_once(patch: Patch, hit: Hit) -> None:
@@ -223,7 +223,7 @@ def _all_taken_for_damaged(patch: Patch, hit: Hit) -> None:
 
     def reported(self: ReplicaTracker, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
-        for server in self._context.locations.servers(message.chunk):
+        for server in self._context.locations.list_servers(message.chunk):
             if server != message.server:
                 hit()
                 effects += self.on_damage_found(message.chunk, server, message.by, now_ns)
@@ -244,7 +244,7 @@ class _Unchecked:
         if found is None or found.sound:
             return found
         self._hit()
-        return replace(found, sound=True, crc=checksum(found.extents))
+        return replace(found, sound=True, crc=compute_checksum(found.extents))
 
 
 def _damage_is_read(patch: Patch, hit: Hit) -> None:
@@ -262,7 +262,7 @@ def _damage_is_read(patch: Patch, hit: Hit) -> None:
 
 
 def _sorted_extents(patch: Patch, hit: Hit) -> None:
-    stream = ReplicaReads._stream
+    stream = ReplicaReads._stream_replica
 
     def streamed(self: ReplicaReads, call: Any, request: PullChunk, stored: Stored) -> None:
         extents = tuple(sorted(stored.extents, key=lambda extent: (extent.writer, extent.sequence, extent.offset_bytes)))
@@ -270,9 +270,9 @@ def _sorted_extents(patch: Patch, hit: Hit) -> None:
             stream(self, call, request, stored)
             return
         hit()
-        stream(self, call, request, replace(stored, extents=extents, crc=checksum(extents)))
+        stream(self, call, request, replace(stored, extents=extents, crc=compute_checksum(extents)))
 
-    patch.setattr(ReplicaReads, "_stream", streamed)
+    patch.setattr(ReplicaReads, "_stream_replica", streamed)
 
 
 def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
@@ -286,7 +286,7 @@ def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
             for chunk in surplus:
                 if context.state.chunks.knows(chunk):
                     hit()
-                    others = context.locations.servers(chunk)
+                    others = context.locations.list_servers(chunk)
                     return [*effects, *(context.drop(other, (chunk,)) for other in others)]
         return effects
 
@@ -298,7 +298,7 @@ def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
 
 def _first_come_first_served(patch: Patch, hit: Hit) -> None:
     def place(self: RepairPlanner, chunk: int) -> int:
-        if 0 < self._chunks.locations.copies(chunk) < 2:
+        if 0 < self._chunks.locations.count_copies(chunk) < 2:
             hit()
         return self._chunks.replicas - 1
 
@@ -315,14 +315,14 @@ def _last_copy_is_delayed(patch: Patch, hit: Hit) -> None:
 
 
 def _no_limit_of_bandwidth(patch: Patch, hit: Hit) -> None:
-    stream = ReplicaReads._stream
+    stream = ReplicaReads._stream_replica
 
     def streamed(self: ReplicaReads, call: Any, request: PullChunk, stored: Stored) -> None:
         if request.cap_bps:
             hit()
         stream(self, call, replace(request, cap_bps=0), stored)
 
-    patch.setattr(ReplicaReads, "_stream", streamed)
+    patch.setattr(ReplicaReads, "_stream_replica", streamed)
 
 
 def _unreadable_skipped(patch: Patch, hit: Hit) -> None:

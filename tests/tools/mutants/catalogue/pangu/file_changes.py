@@ -118,8 +118,8 @@ MUTANTS: tuple[Mutant, ...] = (
         expected=(),
         plant=edit(
             FileRequests.close,
-            "self._context.state.namespace.writer(request.path) != request.client",
-            "not self._context.state.namespace.writer(request.path)",
+            "self._context.state.namespace.get_writer(request.path) != request.client",
+            "not self._context.state.namespace.get_writer(request.path)",
         ),
         scenario="scenarios/check/files.yaml",
         origin="blind-1",

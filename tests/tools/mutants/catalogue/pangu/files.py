@@ -20,7 +20,7 @@ from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
 _m = Mutant
 _CHUNKS = "scenarios/check/chunks.yaml"
 _RETURNS = "scenarios/check/returns.yaml"
-_length_for_write = LocalReplicas.length_for_write
+_length_for_write = LocalReplicas.find_write_offset
 _good = ReplicaTracker._find_valid
 
 
@@ -32,7 +32,7 @@ def _older_versions_accepted(patch: Patch, hit: Hit) -> None:
             return replica.length_bytes
         return _length_for_write(self, chunk, version)
 
-    patch.setattr(LocalReplicas, "length_for_write", length_for_write)
+    patch.setattr(LocalReplicas, "find_write_offset", length_for_write)
 
 
 def _clones_are_not_requested_again(patch: Patch, hit: Hit) -> None:
@@ -87,7 +87,7 @@ def _answers_before_the_log(patch: Patch, hit: Hit) -> None:
         if not self._ended:
             say()
 
-    patch.setattr(CommitLog, "when_durable", when_durable)
+    patch.setattr(CommitLog, "call_when_durable", when_durable)
 
 
 def _nothing_is_repaired(patch: Patch, hit: Hit) -> None:

@@ -110,7 +110,7 @@ def _written_as_it_comes(patch: Patch, hit: Hit) -> None:
     def taken(self: LogAppends, call: Any) -> None:
         request = call.message
         tail = self._tails.get(request.chunk)
-        length_bytes = self._replicas.length_for_write(request.chunk, request.version) or 0
+        length_bytes = self._replicas.find_write_offset(request.chunk, request.version) or 0
         end_bytes = tail.end_bytes if tail is not None else length_bytes
         if request.offset_bytes != end_bytes:
             hit()
@@ -121,7 +121,7 @@ def _written_as_it_comes(patch: Patch, hit: Hit) -> None:
 
 
 def _damaged_records_are_read(patch: Patch, hit: Hit) -> None:
-    part = StoredExtents.part
+    part = StoredExtents.select_range
 
     def found(self: StoredExtents, start_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
         offset_bytes, extents, sound = part(self, start_bytes, end_bytes)
@@ -129,7 +129,7 @@ def _damaged_records_are_read(patch: Patch, hit: Hit) -> None:
             hit()
         return offset_bytes, extents, True
 
-    patch.setattr(StoredExtents, "part", found)
+    patch.setattr(StoredExtents, "select_range", found)
 
 
 def _sealed_at_what_was_sent(patch: Patch, hit: Hit) -> None:

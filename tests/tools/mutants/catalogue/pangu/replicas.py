@@ -20,11 +20,13 @@ _CLONES_UNCHECKED = edit(
     ReplicaReads._serve, "elif not stored.sound:", "elif not stored.sound and not request.into_disk:"
 )
 _SECTORS_IGNORED = edit(
-    LocalReplicas.get_stored, "= replica.sound and served,", "= checksum(replica.extents) == replica.crc and served,"
+    LocalReplicas.get_stored,
+    "= replica.sound and served,",
+    "= compute_checksum(replica.extents) == replica.crc and served,",
 )
 _BLOCKS_UNCHECKED = edit(BlockReplicas._read, "not self._are_sound(request.chunk, blocks)", "False")
 _CLONE_REVERSED = edit(
-    Cloning._on_synced, "pulled.extents, pulled.crc)", "pulled.extents[::-1], checksum(pulled.extents[::-1]))"
+    Cloning._on_synced, "pulled.extents, pulled.crc)", "pulled.extents[::-1], compute_checksum(pulled.extents[::-1]))"
 )
 _PADDED = edit(
     ReplicaStore.extend,
@@ -60,7 +62,7 @@ _DAMAGED_COUNTED = edit(
     _ENOUGH,
     "enough = context.count_missing(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
 )
-_ASIDE_REPORTED = edit(LocalReplicas.holdings, "if self._quarantined:", "if False:")
+_ASIDE_REPORTED = edit(LocalReplicas.list_holdings, "if self._quarantined:", "if False:")
 _ASIDE_SERVED = edit(LocalReplicas.get_stored, "served = chunk not in self._quarantined", "served = True")
 _VALUE_CUT = edit(
     NuwaServer._take_write,

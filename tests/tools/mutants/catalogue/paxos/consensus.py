@@ -167,7 +167,7 @@ def _own_value_on_commit(patch: Patch, hit: Hit) -> None:
     def find_last_chosen(self: Log, ballot: Any, chosen: int) -> int:
         hit()
         last = self.chosen
-        while last < chosen and self.entry(last + 1) is not None:
+        while last < chosen and self.get_entry(last + 1) is not None:
             last += 1
         return last
 

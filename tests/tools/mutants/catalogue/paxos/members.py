@@ -23,7 +23,7 @@ def _noops_left_out(patch: Patch, hit: Hit) -> None:
     apply = Learner._apply
 
     def applied(self: Learner, slot: int, ticket: Any) -> None:
-        entry = self._context.acceptor.log.entry(slot)
+        entry = self._context.acceptor.log.get_entry(slot)
         if entry is not None and entry.value == NOOP:
             hit()
         else:

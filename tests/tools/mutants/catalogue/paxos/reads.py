@@ -31,9 +31,9 @@ def _reads_from_memory(patch: Patch, hit: Hit) -> None:
 def _lease_too_long(patch: Patch, hit: Hit) -> None:
     def until_ns(self: LeaderLease, members: tuple[int, ...], now_ns: int) -> int:
         hit()
-        return self.quorum_sent_ns(members, now_ns) + 3 * self._length_ns
+        return self.find_quorum_sent_ns(members, now_ns) + 3 * self._length_ns
 
-    patch.setattr(LeaderLease, "until_ns", until_ns)
+    patch.setattr(LeaderLease, "compute_expiry_ns", until_ns)
 
 
 def _forgets_its_leader(patch: Patch, hit: Hit) -> None:

@@ -34,7 +34,7 @@ class _TimeOfDay:
         return self._clock.wall_ns
 
     def timer(self, owner: Owner, reading_ns: int, callback: Any) -> Timer:
-        return owner.timer(max(0, reading_ns - self._clock.wall_ns), callback)
+        return owner.start_timer(max(0, reading_ns - self._clock.wall_ns), callback)
 
 
 def _lease_by_the_time_of_day(patch: Patch, hit: Hit) -> None:

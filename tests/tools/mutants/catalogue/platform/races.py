@@ -7,7 +7,7 @@ from feitian_sim.fuxi.tubo.server import TuboServer
 from feitian_sim.fuxi.tubo.tubo import Tubo
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.paxos.leadership import Leadership
-from feitian_sim.replog.replacement import next_members
+from feitian_sim.replog.replacement import choose_next_members
 from feitian_sim.replog.replicated_log import ReplicatedLog
 from tests.tools.mutants.edits import edit, together
 from tests.tools.mutants.mutant import Mutant
@@ -16,7 +16,7 @@ _m = Mutant
 _MEMBERS, _STOPS, _CHUNKS = (f"scenarios/check/{name}.yaml" for name in ("members", "stops", "chunks"))
 
 _swapped_at_once = together(
-    edit(next_members, "sorted((*members, joining))", "sorted({*members, joining} - {leaving})"),
+    edit(choose_next_members, "sorted((*members, joining))", "sorted({*members, joining} - {leaving})"),
     edit(Leadership.change_members, "len(set(members) ^ set(context.members)) != 1 or ", ""),
 )
 

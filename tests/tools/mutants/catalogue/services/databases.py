@@ -10,7 +10,7 @@ from feitian_sim.services.rds.boot_registration import BootRegistration
 from feitian_sim.services.rds.client import DatabaseClient
 from feitian_sim.services.rds.commit_gate import CommitGate
 from feitian_sim.services.rds.engine.buffer_pool import BufferPool
-from feitian_sim.services.rds.engine.epochs import common_lsn
+from feitian_sim.services.rds.engine.epochs import compute_common_lsn
 from feitian_sim.services.rds.engine.index import Index
 from feitian_sim.services.rds.engine.locks import RowLocks
 from feitian_sim.services.rds.engine.redo_log import RedoLog
@@ -162,11 +162,11 @@ def _checkpoint_of_now(patch: Patch, hit: Hit) -> None:
 def _divergence_is_not_seen(patch: Patch, hit: Hit) -> None:
     def by_length(one: Any, one_last: int, other: Any, other_last: int) -> int:
         common = min(one_last, other_last)
-        if common != common_lsn(one, one_last, other, other_last):
+        if common != compute_common_lsn(one, one_last, other, other_last):
             hit()
         return common
 
-    patch.setattr(primary, "common_lsn", by_length)
+    patch.setattr(primary, "compute_common_lsn", by_length)
 
 
 def _one_entry_for_all_boots(patch: Patch, hit: Hit) -> None:
@@ -318,7 +318,7 @@ MUTANTS: tuple[Mutant, ...] = (
         expected=(),
         plant=edit(
             Transactions._select_range,
-            "yield from self._row(transaction, table, key)",
+            "yield from self._read_row(transaction, table, key)",
             "transaction.writes.get((table, key), dict(found).get(key))",
         ),
         scenario="scenarios/check/databases.yaml",

@@ -74,7 +74,7 @@ def _source_continues(patch: Patch, hit: Hit) -> None:
                 either.succeed(RunsOn(self.machine.name))
 
         answered.callbacks.append(lambda event: either.triggered or either.succeed(event.value))
-        self.process.later(20_000_000, late)
+        self.process.call_later(20_000_000, late)
         return either
 
     patch.setattr(EcsHost, "_query_master", impatient)
@@ -120,7 +120,7 @@ def _place_is_kept(patch: Patch, hit: Hit) -> None:
 
 
 def _free_before_it_is_given_up(patch: Patch, hit: Hit) -> None:
-    request = Controller.command_host_of
+    request = Controller.send_to_instance_host
 
     def requested(self: Controller, name: str, make: Any, then: Callable[[], object]) -> None:
         if then.__name__ == "detached":
@@ -129,7 +129,7 @@ def _free_before_it_is_given_up(patch: Patch, hit: Hit) -> None:
             then = _nothing
         request(self, name, make, then)
 
-    patch.setattr(Controller, "command_host_of", requested)
+    patch.setattr(Controller, "send_to_instance_host", requested)
 
 
 def _nothing() -> None:

@@ -42,7 +42,7 @@ def _repeated_commit_inserts_again(patch: Patch, hit: Hit) -> None:
     commit = queries.Queries.commit
 
     def again(self: queries.Queries, call: Any) -> None:
-        query = self._log.all(Query).get(call.message.query)
+        query = self._log.get_all(Query).get(call.message.query)
         if query is not None and query.state == "finished":
             # A statement that has made its table, or whose tables are gone, changes nothing.
             with suppress(OdpsError):
@@ -58,7 +58,7 @@ def _repeated_commit_inserts_again(patch: Patch, hit: Hit) -> None:
 
 # A scan reads a path once, however often a partition lists it, which would hide the repeated commit.
 _scans_each_listing = together(
-    edit(StoredTable.files_for, "(scan.name,)", "(scan.name,) * [file[0] for file in partition.files].count(path)"),
+    edit(StoredTable.select_files, "(scan.name,)", "(scan.name,) * [file[0] for file in partition.files].count(path)"),
     edit(
         DataStage._read_splits,
         "parts.append(pa.table(columns, schema=schema))",

@@ -11,7 +11,7 @@ from feitian_sim.services.ace.control import reconciler, server
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.reconciler import Reconciler
 from feitian_sim.services.ace.control.records import Application, decode_application
-from feitian_sim.services.ace.control.rolling import next_step
+from feitian_sim.services.ace.control.rolling import choose_next_step
 from feitian_sim.services.ace.ports import ROUTERS
 from feitian_sim.services.ace.program import ApplicationServer
 from feitian_sim.services.ace.router.health import Health
@@ -114,12 +114,12 @@ def _failed_request_stays_counted(patch: Patch, hit: Hit) -> None:
 def _old_leaves_before_new_is_ready(patch: Patch, hit: Hit) -> None:
     def hasty(application: Any, available: Any, in_flight: Any, surge: int) -> Any:
         new = [instance.name for instance in application.staying if instance.version == application.version]
-        step = next_step(application, dict.fromkeys([*available, *new]), in_flight, surge)
-        if step != next_step(application, available, in_flight, surge):
+        step = choose_next_step(application, dict.fromkeys([*available, *new]), in_flight, surge)
+        if step != choose_next_step(application, available, in_flight, surge):
             hit()
         return step
 
-    patch.setattr(reconciler, "next_step", hasty)
+    patch.setattr(reconciler, "choose_next_step", hasty)
 
 
 MUTANTS: tuple[Mutant, ...] = (

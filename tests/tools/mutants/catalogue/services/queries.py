@@ -36,7 +36,7 @@ def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
 
 
 def _dealt_by_place(patch: Patch, hit: Hit) -> None:
-    part = Rows.part
+    part = Rows.select_part
 
     def by_place(self: Rows, pattern: Any, number: int, parts: int) -> Rows:
         if pattern == "shuffle" and parts > 1:
@@ -44,7 +44,7 @@ def _dealt_by_place(patch: Patch, hit: Hit) -> None:
             pattern = "one-to-one"
         return part(self, pattern, number, parts)
 
-    patch.setattr(Rows, "part", by_place)
+    patch.setattr(Rows, "select_part", by_place)
 
 
 def _looked_for_when_all_is_read(patch: Patch, hit: Hit) -> None:
@@ -82,7 +82,7 @@ def _more_than_the_quota(patch: Patch, hit: Hit) -> None:
         while waiting:
             hit()
             self._running[query.project], there = {}, self._running[query.project]
-            admit(self, self._log.all(Query)[waiting.popleft()])
+            admit(self, self._log.get_all(Query)[waiting.popleft()])
             self._running[query.project] |= there
             self._emit_quota(query.project)
 

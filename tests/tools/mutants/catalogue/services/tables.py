@@ -41,7 +41,7 @@ def _answered_before_the_log(patch: Patch, hit: Hit) -> None:
 
 
 def _blind_for_writes_in_flight(patch: Patch, hit: Hit) -> None:
-    row = Writes._row
+    row = Writes._find_latest_row
 
     def blind(self: Writes, key: bytes, held: Any) -> Any:
         in_flight = self._in_flight
@@ -53,11 +53,11 @@ def _blind_for_writes_in_flight(patch: Patch, hit: Hit) -> None:
         finally:
             self._in_flight = in_flight
 
-    patch.setattr(Writes, "_row", blind)
+    patch.setattr(Writes, "_find_latest_row", blind)
 
 
 def _done_again(patch: Patch, hit: Hit) -> None:
-    outcome = DoneRequests.outcome
+    outcome = DoneRequests.find_outcome
 
     def unknown(self: DoneRequests, request: str, key: bytes) -> str | None:
         if outcome(self, request, key) is not None:
@@ -68,7 +68,7 @@ def _done_again(patch: Patch, hit: Hit) -> None:
         # It may have been started twice.
         self._present[request, key] = self._in_flight.pop((request, key), "")
 
-    patch.setattr(DoneRequests, "outcome", unknown)
+    patch.setattr(DoneRequests, "find_outcome", unknown)
     patch.setattr(DoneRequests, "end", end)
 
 
@@ -159,7 +159,7 @@ def _row_is_not_compared(patch: Patch, hit: Hit) -> None:
     write = Index._write
 
     def blind(self: Index, key: Any, before: Any, after: Any, request: str) -> Any:
-        found = yield from self.object(key)
+        found = yield from self.read_object_row(key)
         if found.stamp != before.stamp:
             hit()
         return (yield from write(self, key, found, after, request))
@@ -173,7 +173,7 @@ def _condition_of_before(patch: Patch, hit: Hit) -> None:
     def unconditional(self: Objects, bucket: Any, key: Any, written: Any, new: Any, conditions: Any = None) -> Any:
         if conditions is not None:
             hit()
-            check_to_write(conditions, (yield from self._index.object(key)).current)
+            check_to_write(conditions, (yield from self._index.read_object_row(key)).current)
         return (yield from publish(self, bucket, key, written, new))
 
     patch.setattr(Objects, "publish", unconditional)
@@ -216,7 +216,7 @@ def _moved_without_a_check(patch: Patch, hit: Hit) -> None:
                 hit()
             return moved_to.get(key, found).move_piece(piece, written.pieces)
 
-        moved_to = {key: (yield from self._index.object(key))}
+        moved_to = {key: (yield from self._index.read_object_row(key))}
         yield self._sim.timeout(50_000_000)
         yield from self._files.commit(written, lambda: self._space.change(key, put_back))
 

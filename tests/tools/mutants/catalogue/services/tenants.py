@@ -72,7 +72,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edit(
             Buckets.set_versioning,
             "if not requested.versioning:",
-            "yield from self._index.change_bucket((yield from self._index.bucket(requested.bucket)), {'versioning': "
+            "yield from self._index.change_bucket((yield from self._index.resolve_bucket(requested.bucket)), {'versioning': "
             "requested.versioning})\n    if not requested.versioning:",
         ),
     ),
