@@ -10,6 +10,7 @@ import pytest
 
 from feitian_sim.api.inputs import Call
 from feitian_sim.experiments.studies.study import build_study
+from feitian_sim.faults.config import FAULT_CLASSES
 from feitian_sim.kernel.settings.merge import PRESET
 from feitian_sim.kernel.settings.presets import expand_preset
 from feitian_sim.scenario import load, load_text
@@ -58,7 +59,10 @@ def list_all_mappings() -> Iterator[tuple[str, Branch]]:
 
 
 def test_every_mapping_type_is_classified() -> None:
-    merged = {name for name, branch in list_all_mappings() if not is_one_value(branch)}
+    """All kinds of faults merge key by key, so a new kind needs no entry."""
+    fault_models = set(FAULT_CLASSES.values())
+    mappings = [(name, branch) for name, branch in list_all_mappings() if branch.model not in fault_models]
+    merged = {name for name, branch in mappings if not is_one_value(branch)}
     advice = f"mark a type whose keys only have a meaning together as OneValue; list any other in {MERGED.name}"
     assert merged == set(MERGED.read_text(encoding="utf-8").split()), advice
 

@@ -218,10 +218,11 @@ def test_the_table_refines_a_repair_beside_a_backlog_or_withholds_its_time(
             assert 730 <= cells[name].value <= 990
 
 
-def test_the_mean_of_a_load_does_not_decide_which_disk_a_repair_fills(tmp_path: Path) -> None:
+@pytest.mark.parametrize("placement", ["rendezvous", "crush"])
+def test_the_mean_of_a_load_does_not_decide_which_disk_a_repair_fills(tmp_path: Path, placement: str) -> None:
     """A run with all these requests fills the fullest disk within 1 % of a run without them."""
     cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
-    pangu = {"placement": "rendezvous", "dataset": {"fill": "50%"}}
+    pangu = {"placement": placement, "dataset": {"fill": "50%"}}
     writes = {"kind": "write", "file_size": "250kB", "arrival": {"kind": "poisson", "rate": "70/s"}}
     idle, busy = (find_room(load_scenario(tmp_path, cluster, pangu, *loads), "disk") for loads in ([], [writes]))
     assert busy.usable_bytes == pytest.approx(idle.usable_bytes, rel=0.005)
