@@ -20,6 +20,7 @@ from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figures.drawing.builder import Layout
 from feitian_sim.runtime import segment_stats
+from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.requests import collect_load_requests
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
@@ -182,3 +183,21 @@ def test_why_says_that_binned_requests_cannot_be_traced(tmp_path):
     write_columns(tmp_path / "facts" / "pangu.operation_bin.parquet", request_bins(BINS))
     with pytest.raises(ScenarioError, match=r"histograms .* not single requests.*pangu.model: explicit"):
         FactLookup(tmp_path).request("web:3")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("arrival", ["clients: 40", "arrival: {kind: poisson, rate: 300/s}"])
+def test_a_request_that_meets_a_fault_in_a_later_window_is_placed_at_that_fault(arrival):
+    """Before the fault, a second of a window stands for minutes. No read takes a second unless it meets the dead rack."""
+    scenario = f"""
+        name: late-fault
+        duration: 2h
+        cluster: {{racks: 6, machines_per_rack: 2, machine: {{disks: 4}}}}
+        pangu: {{model: batched, dataset: {{bytes: 1TB}}, request_budget: 20000}}
+        load: [{{kind: read, read_size: 8MiB, {arrival}}}]
+        faults: [{{kind: rack-power-loss, at: 1h, target: {{rack: r2}}}}]
+    """
+    bins = build(load_text(scenario)).run().tables.columns("pangu.operation_bin")
+    is_slow = bins["latency_s"] > 3
+    assert is_slow.any()
+    assert bins["from_s"][is_slow].min() >= 3600

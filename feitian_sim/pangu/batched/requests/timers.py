@@ -115,6 +115,10 @@ def wait(traffic: Traffic, leg: Leg, delay_ns: int) -> None:
     request.credit_ns -= passed_ns
     request.extra_ns += passed_ns
     request.skipped_ns += passed_ns
+    earlier_ns = traffic.progress.window_start_ns - request.start_ns
+    if not request.weight and earlier_ns > 0:
+        # It was in flight when this segment began, for example at a fault, and so started only that much before.
+        request.real_start_ns = traffic.progress.segment_start_ns - earlier_ns
     request.weight = request.weight or traffic.progress.weight
     if traffic.loads[request.load].is_closed:
         # A client has time for only so many such requests.
