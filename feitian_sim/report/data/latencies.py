@@ -48,7 +48,7 @@ class Dots:
     def format_label(self, name: str) -> str:
         """Return the entry of the legend, which says if the dots were thinned out."""
         drawn = len(self.series.x)
-        return name if drawn == self.count else f"{name} ({drawn:,} of {self.count:,})"
+        return name if drawn == self.count else f"{name} ({drawn:,} of {self.count:,}, favouring outliers)"
 
 
 def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[RequestOutcome, Dots]:
