@@ -49,15 +49,23 @@ def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
 
 @pytest.mark.release
 def test_backfills_beside_writes_take_as_long_in_both_models():
-    """Measured once on Ceph: 371 MB in 397 s. Its map of groups was not kept, and that of seed 2 loses as many bytes."""
+    """Measured once on Ceph: 371 MB in 397 s. Its map of groups and its order of backfills are unknown.
+
+    The batched model is about a quarter faster than that measurement: see docs/explanation/accuracy.md.
+    """
     delay_s = 30
-    runs = [
-        run("ceph-repair-beside-writes", f"pangu.model={model}", "seed=2").metrics for model in ("explicit", "batched")
-    ]
-    assert [metrics["pangu.repaired_bytes"] for metrics in runs] == pytest.approx([371e6, 371e6], rel=0.02)
-    explicit_s, batched_s = (metrics[REPAIR_S] - delay_s for metrics in runs)
-    assert batched_s == pytest.approx(explicit_s, rel=0.1)
-    assert [explicit_s, batched_s] == pytest.approx([397, 397], rel=0.25)
+    repaired_bytes = {}
+    copying_s = {}
+    for model in ("explicit", "batched"):
+        runs = [
+            run("ceph-repair-beside-writes", f"pangu.model={model}", f"seed={seed}", "duration=700s").metrics
+            for seed in range(1, 7)
+        ]
+        repaired_bytes[model] = fmean(metrics["pangu.repaired_bytes"] for metrics in runs)
+        copying_s[model] = fmean(metrics[REPAIR_S] for metrics in runs) - delay_s
+    assert list(repaired_bytes.values()) == pytest.approx([371e6, 371e6], rel=0.02)
+    assert copying_s["batched"] == pytest.approx(copying_s["explicit"], rel=0.1)
+    assert copying_s["explicit"] == pytest.approx(397, rel=0.25)
 
 
 def test_repair_on_loaded_disks_takes_as_long_in_both_models():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from statistics import fmean
 
 import pytest
 
@@ -15,6 +16,8 @@ from feitian_sim.scenario.load import load_text
 SERVERS = {"role": "pangu.chunkserver", "mode": "all"}
 #: About 256 rows on each of the 96 disks, as in an assessment by default.
 WEIGHTED = ("pangu.max_pieces=25000",)
+#: The order of backfills alone changes the time of one repair under crush by about 5 %, so times are means.
+BACKFILL_RUNS = 8
 
 
 def loaded(placement: str, redundancy: str, *overrides: str) -> Loaded:
@@ -42,18 +45,19 @@ def loaded(placement: str, redundancy: str, *overrides: str) -> Loaded:
 
 
 def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, float, float]:
-    """Return the nines, P(any loss), and the time at risk after the loss of a machine."""
+    """Return the nines, P(any loss), and the mean time at risk after the loss of a machine."""
     assessment = LossEstimator(loaded(placement, redundancy, *overrides))
     answer = assessment.reach_verdict(["biasing"]).answer
     assert answer is not None
     assert answer.losses is not None
     figures = compute_loss_figures(answer.losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m0}}]"
-    run = build(loaded(placement, redundancy, *overrides, loss, "duration=30d", "sample_every=1d")).run()
+    repair = loaded(placement, redundancy, *overrides, loss, "duration=30d", "sample_every=1d")
+    runs = range(BACKFILL_RUNS if placement == "crush" else 1)
     return (
         figures["durability.nines"].value,
         answer.losses.hazard.value,
-        run.metrics["pangu.time_at_risk_s"],
+        fmean(build(repair, run).run().metrics["pangu.time_at_risk_s"] for run in runs),
     )
 
 
@@ -63,13 +67,12 @@ def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, fl
     [
         ("copyset", "replicas-3"),
         pytest.param("crush", "replicas-3", marks=pytest.mark.release),
+        pytest.param("crush", "rs-4-2", marks=pytest.mark.release),
         pytest.param("pangu", "rs-4-2", marks=pytest.mark.release),
     ],
 )
 def test_weighted_rows_give_the_durability_of_single_chunks(placement: str, redundancy: str):
-    # With its balancer, crush has an open finding: see docs/explanation/accuracy.md.
-    settings = ["pangu.placement.balancer=false"] if placement == "crush" else []
-    single, weighted = (measure(placement, redundancy, *settings, *overrides) for overrides in ((), WEIGHTED))
+    single, weighted = (measure(placement, redundancy, *overrides) for overrides in ((), WEIGHTED))
     assert weighted[0] == pytest.approx(single[0], abs=0.2)
     assert 1 / 1.5 <= weighted[1] / single[1] <= 1.5
     assert weighted[2] == pytest.approx(single[2], rel=0.1)
