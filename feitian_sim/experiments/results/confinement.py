@@ -117,7 +117,7 @@ def open_atomic_binary(root: Path, name: str) -> Iterator[BinaryIO]:
 
 @contextmanager
 def open_atomic_text(root: Path, name: str) -> Iterator[TextIO]:
-    """The same as :func:`binary_file`, for UTF-8 text without translation of line ends."""
+    """The same as :func:`open_atomic_binary`, for UTF-8 text without translation of line ends."""
     with open_atomic_binary(root, name) as file, TextIOWrapper(file, encoding="utf-8", newline="") as text:
         yield text
 

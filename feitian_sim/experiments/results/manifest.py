@@ -204,7 +204,7 @@ def format_command_line() -> str:
 
 
 def build_manifest(*, status: str, started: str, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
-    """Build the manifest of an experiment that started at the :func:`wall_clock` time ``started``."""
+    """Build the manifest of an experiment that started at the :func:`read_wall_clock` time ``started``."""
     return {
         "schema_version": RESULTS_FORMAT,
         "status": status,

@@ -187,7 +187,7 @@ def dump_verdict(verdict: Verdict) -> dict[str, Any]:
 
 
 def read_verdict(row: Mapping[str, Any]) -> Verdict:
-    """Read an expectation's verdict from its :func:`expectation_row`."""
+    """Read an expectation's verdict from the row that :func:`dump_verdict` has made."""
     names = ("text", "metric", "unit", "runs_held", "runs_failed", "runs")
     return Verdict(
         held=row["ok"],

@@ -4,13 +4,13 @@ A run with causes is a :class:`CausalSimulation`. It handles the same events in 
 numbers them as *steps*. An event scheduled in a step has that step as its cause. Models declare the causes that the event
 queue does not show, through methods of the simulation that are no-ops in an ordinary run:
 
-* ``continuation(callback)``: the callback follows from now, whichever event calls it. A transfer ends in an event that
-  the last change of any other transfer has scheduled.
-* ``queued(callback)``: the callback waits in a queue. It follows from now, unless the wait itself is what matters.
-* ``on_behalf(state, callback)``: as ``queued``, where the callback is not available when the work is enqueued.
-* ``begins(state)`` and ``blame(state)``: something fails because of a state, such as a machine that is down. It follows
-  from the event in which the state started. A fact may declare this itself (``due_to``).
-* ``needs(state)``: something was possible only since that state started.
+* ``wrap_continuation(callback)``: the callback follows from now, whichever event calls it. A transfer ends in an event
+  that the last change of any other transfer has scheduled.
+* ``mark_queued(callback)``: the callback waits in a queue. It follows from now, unless the wait itself is what matters.
+* ``on_behalf(state, callback)``: as ``mark_queued``, where the callback is not available when the work is enqueued.
+* ``note_condition_start(state)`` and ``blame(state)``: something fails because of a state, such as a machine that is
+  down. It follows from the event in which the state started. A fact may declare this itself (``due_to``).
+* ``note_prerequisite(state)``: something was possible only since that state started.
 
 A missing reply has a cause too, which is computed on demand (:mod:`.cause_chain`) from the path of each call, recorded
 here (:class:`Calls`).

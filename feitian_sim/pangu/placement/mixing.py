@@ -16,8 +16,9 @@ _SHIFTS = (np.uint64(30), np.uint64(27), np.uint64(31))
 def hash_pairs(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -> Words:
     """Hash each pair of ``key`` and ``part`` to 64 bits; the two arrays are broadcast together.
 
-    This is one step of SplitMix64 (Steele et al., OOPSLA 2014). Chain calls to hash tuples: ``mixed(mixed(seed, group),
-    server)``. Both arguments must be arrays, because numpy warns about the intended overflow for scalars.
+    This is one step of SplitMix64 (Steele et al., OOPSLA 2014). Chain calls to hash tuples:
+    ``hash_pairs(hash_pairs(seed, group), server)``. Both arguments must be arrays, because numpy warns about the intended
+    overflow for scalars.
     """
     word: Words = key.astype(np.uint64) ^ part.astype(np.uint64)
     word += _GAMMA
