@@ -189,6 +189,23 @@ def test_a_study_leads_with_its_values_and_its_figures_fit(tmp_path: Path, comma
 
 
 @pytest.mark.slow
+def test_the_states_name_their_variants_even_without_a_panel_of_lines(tmp_path: Path):
+    scenario = {
+        "name": "election",
+        "duration": "10s",
+        "cluster": {"racks": 3, "machines_per_rack": 1},
+        "nuwa": {"servers": 3},
+        "variants": {
+            name: {"faults": [{"kind": "machine-crash", "at": at, "target": {"leader": "nuwa.server"}}]}
+            for name, at in {"early": "2s", "late": "6s"}.items()
+        },
+    }
+    drawing = sweep(scenario, tmp_path).plot("recovery")
+    assert len(drawing.figure.axes) == 1
+    assert {"early", "late"} <= set(list_texts(drawing))
+
+
+@pytest.mark.slow
 def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(tmp_path: Path):
     """A killed process is restarted at once. A machine without power is noticed only when its lease ends.
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from matplotlib.lines import Line2D
+
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.experiments.studies.request import read_plan_entry
 from feitian_sim.experiments.studies.study import Point
@@ -11,7 +13,7 @@ from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.curves import trace_repair
 from feitian_sim.report.data.run_data import read_timeline
 from feitian_sim.report.data.variants import Variants
-from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted
+from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.spans import STRIP_PANEL, add_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_plot import Span
@@ -48,9 +50,18 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
         if strips and STRIP_PANEL in names:
             panel = add_strips(builder, overlays.scale_time(variants), strips)
             builder.heighten(panel, measure_strips_in(strips) - _PANEL_IN)
+            if len(names) == 1 and any(strip.style for strip in strips):
+                _add_legend(panel, variants)
         overlays.draw_step_panels(builder, variants, {name: panels[name] for name in names if name in panels})
     caption = "How the systems reacted in each variant, and what the workloads got." + variants.describe_runs()
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery of each variant", caption)
+
+
+def _add_legend(panel: Panel, variants: Variants) -> None:
+    """Name the colours of the variants above the strips. In other figures, a panel of lines names them."""
+    for point in variants.shown:
+        style = variants.get_style(point)
+        panel.entries[variants.format_values(point)] = Line2D([], [], color=style.colour, marker=style.marker)
 
 
 def _is_about_pangu(variants: Variants) -> bool:
