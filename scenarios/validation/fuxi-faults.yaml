@@ -75,12 +75,11 @@ validation:
       published: 21.5%
       tolerance: {absolute: 3.5%}
       source: table 3, 1762 s, and 19.6 % more
-    # The last map ends at 830 s.
     - quantity: how much later the first case ends when the FuxiMaster is killed while workers go from maps to reduces
-      # The time of the kill is not published; it was chosen so that the job is delayed.
+      # The time of the kill is not published; the end of the maps was chosen because the job is then delayed.
       class: calibrated
       metric: fuxi.job_completion_s.max
-      given: {"faults[3]": {kind: process-kill, at: 828s, target: {leader: fuxi.master}}}
+      given: {"faults[3]": {kind: process-kill, when: {fact: fuxi.task_ended}, target: {leader: fuxi.master}}}
       more_than: {}
       published: 13s
       tolerance: {absolute: 8s}
