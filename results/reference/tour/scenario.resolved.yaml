@@ -55,7 +55,6 @@ cluster:
     racks_per_domain: 1
   costs:
     machine_usd: 6000.0
-    raw_tb_usd: 18.0
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
@@ -260,6 +259,7 @@ fuxi:
   grace: 15s
   call: 5s
   retry: 1s
+  probe_timeout: 10m
   watch: 5m
   watch_margin: 1s
   drain: 10m

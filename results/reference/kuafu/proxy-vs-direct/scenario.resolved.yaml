@@ -46,7 +46,6 @@ cluster:
     racks_per_domain: 1
   costs:
     machine_usd: 6000.0
-    raw_tb_usd: 18.0
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5

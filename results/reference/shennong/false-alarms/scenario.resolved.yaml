@@ -44,7 +44,6 @@ cluster:
     racks_per_domain: 1
   costs:
     machine_usd: 6000.0
-    raw_tb_usd: 18.0
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
@@ -197,6 +196,10 @@ sweep:
   - 60s
 variants: {}
 conditions: {}
-variant_names: {}
+variant_names:
+  10s: timeout 10 s
+  20s: timeout 20 s
+  40s: timeout 40 s
+  60s: timeout 60 s
 baseline: false
 calibrated: []
