@@ -13,7 +13,7 @@ ON_REQUEST = {
     "pangu/first-year": "0.4.0",
     "pangu/ten-petabytes-year": "0.5.0",
     "platform/day-in-the-life": "0.3.0",
-    "platform/five-thousand-machines": "0.6.0",
+    "platform/five-thousand-machines": "0.7.0",
     "shennong/cost": "0.4.0",
     "shennong/detection": "0.4.0",
     "validation/bigtable": "0.3.0",
