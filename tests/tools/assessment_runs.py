@@ -17,6 +17,8 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import numpy as np
+
 from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 from feitian_sim.experiments.assessment.design import Design
@@ -58,7 +60,7 @@ _TOLERANCES = {"capacity": (0.98, 1.02), "repair time": (0.85, 1.15), "throughpu
 _SEEDS = 6
 _MB = 10**6
 #: The table of times and clients has so many rows on each server, which is a fifteenth of the default, and each row
-#: stands for so many chunks. As by default, two replicas get a multiple of these rows.
+#: stands for so many chunks. As by default, copies without a spare source or target get a multiple of these rows.
 _ROWS_PER_SERVER = 300
 _WEIGHT = 5
 #: The bytes of a chunk, and the chunks on a server. A plain run costs in proportion to the time of its repair, and a
@@ -268,6 +270,15 @@ def _compare_room(policy: str, design: Design, room: Room) -> Iterator[Compariso
         yield compare(subject="design.usable_bytes", value=room.usable_bytes, run=run)
 
 
+def _describe_hardware(design: Design, level: str) -> dict[str, tuple[float, float]]:
+    """Return the capacity of each unit, and the number of disks in its machines, summed over the unit's disks."""
+    units = design.losses.units[level]
+    machine_sizes = [len(machine.disks) for machine in design.runs.datacenter.machines for _ in machine.disks]
+    capacities_bytes = units.sum(design.losses.fills.capacity_bytes).tolist()
+    disk_counts = units.sum(np.array(machine_sizes)).tolist()
+    return dict(zip(units.names, zip(capacities_bytes, disk_counts, strict=True), strict=True))
+
+
 def _compare_clients(policy: str, design: Design, assessment: Assessment, random: Random | None) -> Iterator[Comparison]:
     """Besides the clients' unit, the runs lose a ``random`` one: if possible, one that the table has not lost."""
     clients = assessment.clients
@@ -278,7 +289,7 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
     loads = select_simulated_loads(design.loaded.scenario).values()
     losses = {loss.unit: loss for loss in assessment.incidents[clients.level]}
     units = design.losses.units[clients.level]
-    capacity_bytes = dict(zip(units.names, units.sum(design.losses.fills.capacity_bytes).tolist(), strict=True))
+    hardware = _describe_hardware(design, clients.level)
     phases: list[tuple[str, str, str | None, float, dict[str, float], float | None]] = [
         ("before", "", None, 2.0 * START_S, clients.p99_before_s, clients.throughput_before_per_s)
     ]
@@ -287,8 +298,8 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
         others = [unit for unit in others if unit not in losses] or others
         for unit in (*(random.sample(others, 1) if random else ()), clients.unit):
             incident = f"{clients.level}={unit}"
-            # A unit that the table has not lost is represented by one of its size.
-            peers = [loss for name, loss in losses.items() if capacity_bytes[name] == capacity_bytes[unit]]
+            # A unit that the table has not lost is represented by one with the same hardware.
+            peers = [loss for name, loss in losses.items() if hardware[name] == hardware[unit]]
             typical = max(peers, key=lambda loss: loss.weight)
             loss = losses.get(unit, typical)
             at_risk_s = loss.at_risk_s
@@ -317,7 +328,8 @@ def _compare_policy(
     assumptions = describe_assumptions(loaded, level)
     config = loaded.scenario.pangu
     assert config is not None
-    pieces = multiply_pieces(config, _ROWS_PER_SERVER * cluster.server_count)
+    placement = loaded.create_policy("pangu.placement")
+    pieces = multiply_pieces(config, cluster, placement, _ROWS_PER_SERVER * cluster.server_count)
     sizes = f"pangu.max_pieces={pieces}", f"pangu.request_budget={_REQUEST_BUDGET}"
     design = Design(reload(loaded, *sizes, lint=False))
     assessment = assess(design, assumptions, [Section.INCIDENTS, Section.CLIENTS], [level])

@@ -136,6 +136,13 @@ def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
     assert max(time_last_machines(loaded, None)) == pytest.approx(max(time_last_machines(loaded, 10**9)), rel=0.05)
 
 
+def test_the_only_target_in_a_rack_of_two_machines_is_not_crowded_by_chance(tmp_path: Path) -> None:
+    cluster = {"racks": 60, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "8TB"}}}
+    pangu = {"placement": "hdfs", "dataset": {"fill": "60%"}, "heartbeat": {"timeout": "10s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu)
+    assert sum(time_last_machines(loaded, None)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.06)
+
+
 @pytest.mark.parametrize(("max_pieces", "is_warned"), [("3000", True), ("null", False), ("100000", False)])
 def test_a_stated_table_that_is_too_small_for_times_gets_a_warning(
     tmp_path: Path, max_pieces: str, is_warned: bool

@@ -34,8 +34,8 @@ ASSESSED_PIECES = 250_000
 ROWS_PER_DISK = 256
 #: The rows of a repair should fill its copy slots this many times, so that the last ones add little to its duration.
 _WAVES = 8
-#: A copy that has no choice of sources waits for the server to which chance has given the most rows. With the usual
-#: rows, that lengthens a repair by up to 13 %. The excess falls with the square root of their number.
+#: A copy that has no choice of sources or targets waits for the server to which chance has given the most rows. With the
+#: usual rows, that lengthens a repair by up to 15 %. The excess falls with the square root of their number.
 _ROW_MULTIPLE_WITHOUT_CHOICE = 4
 #: The bytes of n sampled rows have a relative standard error of 1 / sqrt(n), which is 15 % for this many.
 MIN_COPIED_ROWS = 45
@@ -48,14 +48,21 @@ def count_repair_rows(config: PanguConfig, cluster: ClusterConfig) -> int:
     return _count_rows(config, _list_kinds(cluster, ()))
 
 
-def get_row_multiple(config: PanguConfig) -> int:
-    """Return how many times the usual rows a repair should have: more if one loss leaves a chunk no spare source."""
-    return _ROW_MULTIPLE_WITHOUT_CHOICE if config.scheme.fewest_fatal == 2 else 1
+def choose_row_multiple(config: PanguConfig, cluster: ClusterConfig, policy: PlacementPolicy) -> int:
+    """Return how many times the usual rows a repair should have: more if a copy has no spare source or target.
+
+    A copy has no spare target if it stays in the rack of its source, and that rack has only one other server.
+    """
+    server_count, rack_count = cluster.inventory.with_disks
+    has_no_spare_source = config.scheme.fewest_fatal == 2
+    stays_in_rack = policy.repairs_in_rack and not config.scheme.is_code
+    has_no_spare_target = stays_in_rack and rack_count < server_count < 3 * rack_count
+    return _ROW_MULTIPLE_WITHOUT_CHOICE if has_no_spare_source or has_no_spare_target else 1
 
 
-def multiply_pieces(config: PanguConfig, pieces: int) -> int:
-    """Return the size of a table that usually has ``pieces``, with :func:`get_row_multiple`, as far as memory allows."""
-    return max(pieces, min(get_row_multiple(config) * pieces, _OF_RUN))
+def multiply_pieces(config: PanguConfig, cluster: ClusterConfig, policy: PlacementPolicy, pieces: int) -> int:
+    """Return the size of a table that usually has ``pieces``, with :func:`choose_row_multiple`, if memory allows."""
+    return max(pieces, min(choose_row_multiple(config, cluster, policy) * pieces, _OF_RUN))
 
 
 def splits_lost_rows(policy: PlacementPolicy, config: PanguConfig) -> bool:
