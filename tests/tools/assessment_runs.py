@@ -30,7 +30,7 @@ from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.experiments.studies.incidents import AT_RISK, START_S, create_loss, is_unfinished
 from feitian_sim.kernel.measures.incident import Effect
 from feitian_sim.pangu.batched.shortfalls import count_fill_pieces
-from feitian_sim.pangu.batched.table.weights import multiply_pieces
+from feitian_sim.pangu.batched.table.weights import choose_row_multiple, multiply_pieces
 from feitian_sim.report.model import Mark
 from feitian_sim.report.sections.design_marks import mark_row
 from feitian_sim.runtime.segment_stats import measure
@@ -330,8 +330,10 @@ def _compare_policy(
     assert config is not None
     placement = loaded.create_policy("pangu.placement")
     pieces = multiply_pieces(config, cluster, placement, _ROWS_PER_SERVER * cluster.server_count)
-    sizes = f"pangu.max_pieces={pieces}", f"pangu.request_budget={_REQUEST_BUDGET}"
-    design = Design(reload(loaded, *sizes, lint=False))
+    # A multiple of the rows needs smaller chunks, or the rows would no longer be heavy.
+    chunk_bytes = min(config.chunk_size, _CHUNKS["replicas-3"][0] // choose_row_multiple(config, cluster, placement))
+    sizes = f"pangu.max_pieces={pieces}", f"pangu.chunk_size={chunk_bytes}B"
+    design = Design(reload(loaded, *sizes, f"pangu.request_budget={_REQUEST_BUDGET}", lint=False))
     assessment = assess(design, assumptions, [Section.INCIDENTS, Section.CLIENTS], [level])
     comparisons = list(_compare_clients(policy, design, assessment, random))
     # Fills get the rows of a large cluster, which are more. Smaller chunks keep these rows heavy.

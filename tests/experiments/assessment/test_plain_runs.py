@@ -15,6 +15,7 @@ from feitian_sim.experiments.assessment.model import Assessment, Section
 from feitian_sim.experiments.assessment.observed import observe, reload, reload_steady
 from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.assessment.rows import list_cells
+from feitian_sim.pangu.batched.table.weights import choose_row_multiple
 from feitian_sim.scenario import Loaded, load
 from tests.support.layouts import find_room
 from tests.tools.assessment_runs import compare_with_runs
@@ -141,6 +142,18 @@ def test_the_only_target_in_a_rack_of_two_machines_is_not_crowded_by_chance(tmp_
     pangu = {"placement": "hdfs", "dataset": {"fill": "60%"}, "heartbeat": {"timeout": "10s"}}
     loaded = load_scenario(tmp_path, cluster, pangu)
     assert sum(time_last_machines(loaded, None)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.06)
+
+
+@pytest.mark.parametrize(("rack_sizes", "multiple"), [((2, 2, 2, 2, 12), 4), ((1, 1, 3, 3, 3), 1), ((3, 3, 3), 1)])
+def test_each_rack_decides_whether_its_copies_have_a_spare_target(
+    tmp_path: Path, rack_sizes: tuple[int, ...], multiple: int
+) -> None:
+    rows = [f"m{rack}-{number},rack{rack}" for rack, size in enumerate(rack_sizes) for number in range(size)]
+    (tmp_path / "machines.csv").write_text("\n".join(["name,rack", *rows]))
+    cluster = {"machine_list": {"file": "machines.csv"}}
+    loaded = load_scenario(tmp_path, cluster, {"placement": "hdfs", "dataset": {"fill": "10%"}})
+    scenario = loaded.scenario
+    assert choose_row_multiple(scenario.pangu, scenario.cluster, loaded.create_policy("pangu.placement")) == multiple
 
 
 @pytest.mark.parametrize(("max_pieces", "is_warned"), [("3000", True), ("null", False), ("100000", False)])

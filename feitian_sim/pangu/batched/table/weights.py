@@ -53,10 +53,10 @@ def choose_row_multiple(config: PanguConfig, cluster: ClusterConfig, policy: Pla
 
     A copy has no spare target if it stays in the rack of its source, and that rack has only one other server.
     """
-    server_count, rack_count = cluster.inventory.with_disks
     has_no_spare_source = config.scheme.fewest_fatal == 2
     stays_in_rack = policy.repairs_in_rack and not config.scheme.is_code
-    has_no_spare_target = stays_in_rack and rack_count < server_count < 3 * rack_count
+    server_counts = (sum(kind.machine.disk_count > 0 for kind in rack) for rack in cluster.inventory.list_kinds_by_rack())
+    has_no_spare_target = stays_in_rack and 2 in server_counts
     return _ROW_MULTIPLE_WITHOUT_CHOICE if has_no_spare_source or has_no_spare_target else 1
 
 
