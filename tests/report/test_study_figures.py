@@ -203,6 +203,7 @@ def test_the_states_name_their_variants_even_without_a_panel_of_lines(tmp_path: 
     drawing = sweep(scenario, tmp_path).plot("recovery")
     assert len(drawing.figure.axes) == 1
     assert {"early", "late"} <= set(list_texts(drawing))
+    assert "workloads" not in drawing.caption
 
 
 @pytest.mark.slow

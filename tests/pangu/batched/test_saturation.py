@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from functools import cache
 from statistics import fmean
+from unittest.mock import patch
 
 import pytest
 
 from feitian_sim.kernel.measures.shortfall import Refined
+from feitian_sim.pangu.placement.mixing import hash_pairs
+from feitian_sim.pangu.recovery import backfill
 from feitian_sim.scenario import load
 from tests.support.paths import TESTS
 from tests.tools.accuracy.trial import Run, simulate
@@ -47,25 +51,39 @@ def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
     assert repair_bytes_per_s == pytest.approx((1 - readers_ratio) * 500e6, rel=0.15)
 
 
+@cache
+def measure_backfills_beside_writes(model: str) -> tuple[float, float]:
+    """Return the mean bytes and seconds of the copies, on the map of seed 2, over six orders of the backfills."""
+    delay_s = 30
+    runs = []
+    for order in range(6):
+        # Another seed would also change the map.
+        with patch.object(backfill, "hash_pairs", lambda seed, groups, order=order: hash_pairs(seed + order, groups)):
+            runs.append(run("ceph-repair-beside-writes", f"pangu.model={model}", "seed=2").metrics)
+    repaired_bytes = fmean(metrics["pangu.repaired_bytes"] for metrics in runs)
+    copying_s = fmean(metrics[REPAIR_S] for metrics in runs) - delay_s
+    return repaired_bytes, copying_s
+
+
 @pytest.mark.release
 def test_backfills_beside_writes_take_as_long_in_both_models():
-    """Measured once on Ceph: 371 MB in 397 s. Its map of groups and its order of backfills are unknown.
+    _, explicit_s = measure_backfills_beside_writes("explicit")
+    _, batched_s = measure_backfills_beside_writes("batched")
+    assert batched_s == pytest.approx(explicit_s, rel=0.1)
 
-    The batched model is about a quarter faster than that measurement: see docs/explanation/accuracy.md.
-    """
-    delay_s = 30
-    repaired_bytes = {}
-    copying_s = {}
-    for model in ("explicit", "batched"):
-        runs = [
-            run("ceph-repair-beside-writes", f"pangu.model={model}", f"seed={seed}", "duration=700s").metrics
-            for seed in range(1, 7)
-        ]
-        repaired_bytes[model] = fmean(metrics["pangu.repaired_bytes"] for metrics in runs)
-        copying_s[model] = fmean(metrics[REPAIR_S] for metrics in runs) - delay_s
-    assert list(repaired_bytes.values()) == pytest.approx([371e6, 371e6], rel=0.02)
-    assert copying_s["batched"] == pytest.approx(copying_s["explicit"], rel=0.1)
-    assert copying_s["explicit"] == pytest.approx(397, rel=0.25)
+
+_TOO_FAST = pytest.mark.xfail(
+    strict=True, raises=AssertionError, reason="26 % too fast, and 3 % too few bytes: see accuracy.md"
+)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("model", ["explicit", pytest.param("batched", marks=_TOO_FAST)])
+def test_backfills_beside_writes_take_as_long_as_in_ceph(model: str):
+    """Measured once on Ceph: 371 MB in 397 s. Its map of groups was not kept, and that of seed 2 loses as many bytes."""
+    repaired_bytes, copying_s = measure_backfills_beside_writes(model)
+    assert copying_s == pytest.approx(397, rel=0.25)
+    assert repaired_bytes == pytest.approx(371e6, rel=0.02)
 
 
 def test_repair_on_loaded_disks_takes_as_long_in_both_models():

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from matplotlib.lines import Line2D
-
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.experiments.studies.request import read_plan_entry
 from feitian_sim.experiments.studies.study import Point
@@ -13,7 +11,7 @@ from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.curves import trace_repair
 from feitian_sim.report.data.run_data import read_timeline
 from feitian_sim.report.data.variants import Variants
-from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted, Panel
+from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted
 from feitian_sim.report.figures.drawing.spans import STRIP_PANEL, add_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_plot import Span
@@ -36,6 +34,7 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
     panels = _collect_repair(variants) if shows_pangu else {}
     if not panels and not variants.timeline.triggers:
         return Omitted("there was no fault, operation, rollout or surge")
+    throughputs = {}
     if not find_shortfall(shortfalls, *THROUGHPUTS) and not any(shortfall.load for shortfall in shortfalls):
         throughputs = overlays.collect_throughput(variants)
         taken = (STRIP_PANEL, *panels)
@@ -51,17 +50,13 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
             panel = add_strips(builder, overlays.scale_time(variants), strips)
             builder.heighten(panel, measure_strips_in(strips) - _PANEL_IN)
             if len(names) == 1 and any(strip.style for strip in strips):
-                _add_legend(panel, variants)
+                # No panel of lines names the colours of the variants.
+                for point in variants.shown:
+                    builder.mark_series(variants.format_values(point), variants.get_style(point))
         overlays.draw_step_panels(builder, variants, {name: panels[name] for name in names if name in panels})
-    caption = "How the systems reacted in each variant, and what the workloads got." + variants.describe_runs()
+    caption = "How the systems reacted in each variant" + (", and what the workloads got." if throughputs else ".")
+    caption += variants.describe_runs()
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery of each variant", caption)
-
-
-def _add_legend(panel: Panel, variants: Variants) -> None:
-    """Name the colours of the variants above the strips. In other figures, a panel of lines names them."""
-    for point in variants.shown:
-        style = variants.get_style(point)
-        panel.entries[variants.format_values(point)] = Line2D([], [], color=style.colour, marker=style.marker)
 
 
 def _is_about_pangu(variants: Variants) -> bool:
