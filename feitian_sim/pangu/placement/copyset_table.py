@@ -82,7 +82,9 @@ class CopysetTable:
         if len(known):
             return int(known[0])
         mean_weight = math.fsum(self.weights[self.originals]) / len(self.originals)
-        bytes_per_weight = max(1, int(view.used_bytes[view.alive].sum())) / max(mean_weight, self.loads[view.alive].sum())
+        # Substitutes may not have received their data yet, so their loads would make all other servers seem too full.
+        original_weight = math.fsum(self.weights[self.originals] * view.alive[self.members[self.originals]].sum(axis=1))
+        bytes_per_weight = max(1, int(view.used_bytes[view.alive].sum())) / max(mean_weight, original_weight)
         excess = np.maximum(0.0, view.used_bytes[candidates] / bytes_per_weight - self.loads[candidates])
         weights = self.loads[candidates] + np.rint(excess / mean_weight) * mean_weight
         fills = (weights + self.weights[origin]) / view.capacity_bytes[candidates]

@@ -204,6 +204,21 @@ def test_a_few_chunks_do_not_decide_the_substitute_but_much_data_does() -> None:
     assert find_substitute({usual: 1.0}) != usual
 
 
+def test_the_copysets_of_a_lost_rack_get_substitutes_that_have_no_other() -> None:
+    """The 3 servers of the rack are in 15 copysets, and 21 equally full servers are left."""
+    view = cluster([3] * 8)
+    policy = create_placement_policy({"kind": "copyset", "scatter_width": 10})
+    stream = Simulation(1).stream("test")
+    policy.prepare(view, 3, stream)
+    sets = policy.copysets  # type: ignore[attr-defined]
+    view.used_bytes[:] = view.capacity_bytes // 2
+    view.alive[view.rack == 0] = False
+    damaged = [sorted(members[view.alive[members]]) for members in sets if not view.alive[members].all()]
+    holders = np.unique(damaged, axis=0)
+    substitutes = policy.repair_many(view, np.flatnonzero(view.alive), holders, stream)
+    assert len(set(substitutes.tolist())) == len(holders)
+
+
 def test_a_lost_servers_chunks_go_to_its_substitute_also_if_an_intact_set_has_their_holders() -> None:
     view = cluster([3] * 8)
     policy = create_placement_policy({"kind": "copyset", "scatter_width": 10})
