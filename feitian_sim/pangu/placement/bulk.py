@@ -9,7 +9,7 @@ policy sees lags by at most one block, and no server is filled beyond its capaci
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 import numpy as np
 import numpy.typing as npt
@@ -147,6 +147,15 @@ def _mask_differing(values: npt.NDArray[np.integer], columns: Iterable[npt.NDArr
     for column in columns:
         differs &= column != values
     return differs
+
+
+def group_equal_rows(holders: Ints) -> Iterator[tuple[list[int], Ints]]:
+    """Yield each set of servers among the rows of ``holders``, in ascending order, with the numbers of its rows."""
+    ordered = np.sort(holders, axis=1)
+    order = np.lexsort(ordered.T)
+    starts = np.flatnonzero(np.diff(ordered[order], axis=0).any(axis=1)) + 1
+    for rows in np.split(order, starts) if len(order) else ():
+        yield ordered[rows[0]].tolist(), rows
 
 
 def draw_below(stream: Stream, count: int, limit: int | Ints) -> Ints:

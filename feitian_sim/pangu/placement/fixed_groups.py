@@ -21,7 +21,7 @@ import numpy.typing as npt
 from pydantic import PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import draw_fitting, fill_in_blocks, require_distinct_domains
+from feitian_sim.pangu.placement.bulk import draw_fitting, fill_in_blocks, group_equal_rows, require_distinct_domains
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.copyset_table import CopysetTable
 from feitian_sim.pangu.placement.mixing import Floats
@@ -126,11 +126,8 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         """For each row of ``holders``, draw a further ``free`` member of the copysets that contain it, or -1."""
         is_free = np.bincount(free, minlength=view.count) > 0
         targets = np.full(len(holders), -1)
-        ordered = np.sort(holders, axis=1)
-        order = np.lexsort(ordered.T)
-        starts = np.flatnonzero(np.diff(ordered[order], axis=0).any(axis=1)) + 1
-        for rows in np.split(order, starts) if len(order) else ():
-            if weights := self._weigh_targets(view, ordered[rows[0]].tolist(), is_free):
+        for servers, rows in group_equal_rows(holders):
+            if weights := self._weigh_targets(view, servers, is_free):
                 drawn = _draw_weighted(np.array(list(weights.values())), len(rows), stream)
                 targets[rows] = np.array(list(weights))[drawn]
         return targets

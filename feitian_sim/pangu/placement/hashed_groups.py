@@ -15,7 +15,7 @@ from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.config.listed_groups import ListedGroups
-from feitian_sim.pangu.placement.bulk import fill_in_blocks
+from feitian_sim.pangu.placement.bulk import fill_in_blocks, group_equal_rows
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import GroupMap
@@ -157,15 +157,35 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Return a repair target for each row of ``holders``. Equal rows are of one placement group, and share it."""
-        groups, group_of = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
+        """Return a repair target for each row of ``holders``: the new server of a placement group that has these."""
         exclude = np.flatnonzero(~_mask(view, free)).tolist()
-        targets = np.full(len(groups), -1)
-        for group, servers in enumerate(groups.tolist()):
+        holder_sets, set_numbers = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
+        targets = np.full(len(holder_sets), -1)
+        for number, servers in enumerate(holder_sets.tolist()):
             with suppress(PlacementImpossible):
-                (targets[group],) = self.place(view, 1, stream, exclude=exclude, existing=servers)
-        by_row: Ints = targets[group_of.ravel()]
-        return by_row
+                (targets[number],) = self.place(view, 1, stream, exclude=exclude, existing=servers)
+        members = self.draw_ambiguous_members(view, free, holders, stream)
+        is_apart = (view.rack[holders] != view.rack[members, np.newaxis]).all(axis=1)
+        return np.where((members >= 0) & is_apart, members, targets[set_numbers.ravel()])
+
+    def draw_ambiguous_members(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
+        """For each row of ``holders`` that several groups have, draw a further ``free`` member of these groups.
+
+        Such rows must not share one target: with two replicas, a server would send all its copies to one other.
+        The result is -1 for other rows, and if the drawn group has no such member.
+        """
+        cluster = self._map_of(view)
+        table = cluster.find_table(view.alive)
+        is_free = _mask(view, free)
+        targets = np.full(len(holders), -1)
+        for servers, rows in group_equal_rows(holders):
+            groups = _find_groups_with(cluster, view, servers)
+            if len(groups) > 1:
+                members = table.rows[groups[(stream.uniforms(len(rows)) * len(groups)).astype(np.int64)]]
+                fits = (members >= 0) & is_free[members] & ~np.isin(members, servers)
+                has_fit = fits.any(axis=1)
+                targets[rows[has_fit]] = members[has_fit, fits[has_fit].argmax(axis=1)]
+        return targets
 
     def describe_repair(self) -> RepairChoice:
         """Repairs go to the group's new server. While that is busy, a random draw stands for the next best hash."""
@@ -238,12 +258,10 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     ) -> tuple[int, Ints]:
         """Pick a placement group, containing ``existing`` if possible; return it with its current servers."""
         if existing:
-            # The servers of a chunk placed before the last failure are those of the whole cluster.
-            for table in (now := cluster.find_table(view.alive), cluster.start.table):
-                groups = table.find_groups_with(existing)
-                if len(groups):
-                    group = int(stream.choice(groups))
-                    return group, now.rows[group]
+            groups = _find_groups_with(cluster, view, existing)
+            if len(groups):
+                group = int(stream.choice(groups))
+                return group, cluster.find_table(view.alive).rows[group]
             return stream.integer(cluster.shape.group_count), np.zeros(0, dtype=np.int64)
         slots = cluster.slots
         group = stream.integer(cluster.shape.group_count) if slots is None else int(stream.choice(slots))
@@ -269,6 +287,13 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         if self._own is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._own
+
+
+def _find_groups_with(cluster: ClusterMap, view: ClusterView, servers: Sequence[int]) -> Ints:
+    """Return the placement groups that include all these servers now, or else those that did at the start."""
+    groups = cluster.find_table(view.alive).find_groups_with(servers)
+    # The servers of a chunk placed before the last failure are those of the whole cluster.
+    return groups if len(groups) else cluster.start.table.find_groups_with(servers)
 
 
 def _add(view: ClusterView, chosen: list[int], servers: Ints, usable: Mask, wanted: int) -> list[int]:

@@ -19,6 +19,7 @@ from feitian_sim.pangu.placement.by_rule import place_by_rule, repair_by_rule
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
+from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.pangu.placement.policy import (
     Ints,
     Mask,
@@ -287,7 +288,7 @@ class _UnderRule(PlacementWrapper):
             return repair_by_rule(self._rule, sampling, view, free, holders, stream)
         if self.describe_repair().sampling is None:
             return super().repair_many(view, free, holders, stream)
-        if not self.computes:
+        if not isinstance(self._inner, HashedGroupsPlacement):
             return self._repair_in_groups(view, free, holders, stream)
         # The chunks of a placement group have the same holders, and so the same target.
         groups, group_of = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
@@ -295,8 +296,8 @@ class _UnderRule(PlacementWrapper):
         for group, row in enumerate(groups.tolist()):
             choose = self._inner.chooser(view, row, stream, None, 0)
             (targets[group],) = self._rule.completed(view, space, row, 1, choose, relaxed=True) or [-1]
-        found: Ints = targets[group_of.ravel()]
-        return found
+        members = self._inner.draw_ambiguous_members(view, free, holders, stream)
+        return self._prefer_own(view, holders, own=members, others=targets[group_of.ravel()])
 
     def restrict_targets(self, view: ClusterView, holders: Sequence[int], allowed: Mask) -> Mask:
         # The groups of the inner policy are those of regional chunks.
@@ -315,6 +316,11 @@ class _UnderRule(PlacementWrapper):
             for pool in np.unique(pools[holders[:, 0]]):
                 rows = np.flatnonzero(pools[holders[:, 0]] == pool)
                 own[rows] = repair_by_rule(self._rule, Sampling(), view, free[pools[free] == pool], holders[rows], stream)
+        return self._prefer_own(view, holders, own=own, others=targets)
+
+    def _prefer_own(self, view: ClusterView, holders: Ints, *, own: Ints, others: Ints) -> Ints:
+        """Return the inner policy's ``own`` target of each row, unless the other one is closer to the rule."""
+        targets = others.copy()
         rows = np.flatnonzero((own >= 0) & (targets >= 0))
         own_excess = self._rule.excess(view, np.column_stack([holders[rows], own[rows]]))
         rows = rows[own_excess <= self._rule.excess(view, np.column_stack([holders[rows], targets[rows]]))]

@@ -7,11 +7,15 @@ from pathlib import Path
 import numpy as np
 import pytest
 
+from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.copies import targets
-from feitian_sim.pangu.placement import POLICIES
+from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.policy import obeying
+from feitian_sim.pangu.placement.rule import SpreadRule
+from feitian_sim.pangu.placement.spread import constrain_policy
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
+from feitian_sim.testing.placement import cluster
 
 MACHINE_LOSS = """
 name: machine-loss
@@ -114,3 +118,18 @@ def test_every_built_in_policy_repairs_in_bulk_and_keeps_its_rule(kind: str, set
     assert obeying(layout.policy, layout.view, servers).all()
     if (pools := layout.policy.pools(layout.view)) is not None:
         assert (pools[servers] == pools[servers[:, :1]]).all()
+
+
+@pytest.mark.parametrize("rule", [None, SpreadRule(rack=1)])
+def test_chunks_of_different_placement_groups_with_the_same_holder_get_different_targets(rule: SpreadRule | None) -> None:
+    """With two replicas, server 0 shares about 13 of its 100 groups with each of the 8 others."""
+    view = cluster([1] * 9)
+    policy = create_placement_policy("rendezvous")
+    policy = policy if rule is None else constrain_policy(policy, rule)
+    stream = Simulation(1).stream("test")
+    policy.prepare(view, 2, stream)
+    view.alive[8] = False
+    chosen = policy.repair_many(view, np.flatnonzero(view.alive), np.zeros((700, 1), dtype=np.int64), stream)
+    counts = np.bincount(chosen, minlength=9)
+    assert counts[0] == counts[8] == 0
+    assert counts[1:8] == pytest.approx(100, rel=0.7)
