@@ -170,6 +170,25 @@ def test_windows_too_short_for_a_steady_state_withhold_the_throughput(settings):
     assert not {"pangu.read_bytes_per_s", "pangu.read_latency_s.p50"} & set(result.metrics)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("disks", "is_withheld"), [("r3/m0/d3", True), ("r3/m0/d[1-5]", False)])
+def test_a_p99_that_chance_decides_is_withheld(disks: str, is_withheld: bool) -> None:
+    """A slow one of 100 disks serves 1 % of the reads, so a sample's p99 is that of either kind of disk."""
+    settings = [
+        "duration=10m",
+        "cluster.machine.disks=25",
+        "load=[{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 500/s}}]",
+        "faults[0].at=0s",
+        "faults[0].factor=20",
+        f"faults[0].target={{disk: '{disks}', mode: all}}",
+        "pangu.request_budget=1000",
+    ]
+    result = build(load_text(SLOW_DISK, overrides=settings)).run()
+    assert ("pangu.read_latency_s.p99" not in result.metrics) == is_withheld
+    assert any("p99 can be anywhere" in shortfall.reason for shortfall in result.shortfalls) == is_withheld
+    assert "pangu.read_latency_s.p50" in result.metrics
+
+
 @pytest.mark.parametrize(("weight", "simulated", "size"), [(1, 300, np.inf), (2, 300, 600), (1000, 300, 300.3)])
 def test_the_effective_sample_counts_simulated_requests_and_is_infinite_for_all(weight, simulated, size):
     requests = {"weight": np.array([weight * simulated]), "simulated": np.array([simulated])}

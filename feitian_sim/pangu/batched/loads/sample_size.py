@@ -8,9 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import select
-from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
+from feitian_sim.kernel.measures.metric import PERCENTILES, Column, Durations, Tables, select_rows
 from feitian_sim.kernel.measures.request_bins import with_bins
 from feitian_sim.kernel.measures.shortfall import Shortfall
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.pangu.batched.loads.request_loads import RequestSource
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_TOTALS
 from feitian_sim.pangu.facts.core import Operation
@@ -23,6 +24,10 @@ _MIN_SAMPLE = 100
 _MIN_TAIL = 5
 _MIN_FOR_P99 = 100 * _MIN_TAIL
 _MIN_FOR_P999 = 1000 * _MIN_TAIL
+#: The standard errors of a percentile's rank that its confidence interval spans on each side.
+_STANDARD_ERRORS = 2
+#: The factor by which an end of that interval may differ from the percentile: the tolerance of ``make assessments``.
+_MAX_PERCENTILE_FACTOR = 1.5
 
 
 def measure_sample_size(requests: Mapping[str, Column]) -> float:
@@ -54,6 +59,7 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
         own = [load for load in loads if load.config.kind == op]
         size = measure(own, op=op)
         yield from _check(size, f"{op}s", f"pangu.{op}_latency_s", total=f"pangu.{op}_bytes_per_s")
+        yield from _check_p99(size, f"{op}s", f"pangu.{op}_latency_s", tables)
         for load in own if size >= _MIN_SAMPLE else ():
             if (load_size := measure([load], load=load.name)) < _MIN_SAMPLE:
                 reason = _describe(load_size, f"requests of the load {load.name}", _MIN_SAMPLE)
@@ -63,6 +69,7 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
             during = select(ended, repairs.is_included(ended["start_s"], ended["time_s"])) if ended else {}
             size = measure_sample_size(during)
             yield from _check(size, f"{op}s during repair", f"pangu.repair_{op}_latency_s")
+            yield from _check_p99(size, f"{op}s during repair", f"pangu.repair_{op}_latency_s", tables)
     size = measure_sample_size(select_rows(requests, degraded=True, ok=True))
     yield from _check(size, "degraded reads", "pangu.degraded_read_latency_s", total="pangu.degraded_reads_count")
 
@@ -76,6 +83,28 @@ def _check(size: float, what: str, latency: str, total: str = "") -> Iterator[Sh
         if size < min_size:
             yield Shortfall(key=REQUEST_BUDGET, reason=_describe(size, what, min_size), metrics=metrics)
             return
+
+
+def _check_p99(size: float, what: str, latency: str, tables: Tables) -> Iterator[Shortfall]:
+    """Yield a shortfall if ``latency`` rises so steeply near its p99 that chance decides the p99 of a sample of ``size``.
+
+    The confidence interval is that of an order statistic, whose rank is binomial (Le Boudec, Performance Evaluation of
+    Computer and Communication Systems, theorem 2.1).
+    """
+    if not _MIN_FOR_P99 <= size < math.inf:
+        return
+    latencies = next(metric for metric in METRICS if metric.id == latency).compute(tables)
+    if not isinstance(latencies, Durations):
+        return
+    share = PERCENTILES["p99"]
+    margin = _STANDARD_ERRORS * math.sqrt(share * (1 - share) / size)
+    (low_s, p99_s, high_s), _ = latencies.quantiles(np.array([share - margin, share, share + margin]))
+    if high_s > _MAX_PERCENTILE_FACTOR * p99_s or p99_s > _MAX_PERCENTILE_FACTOR * low_s:
+        reason = (
+            f"with a sample of {int(size):,} {what}, their p99 can be anywhere from {format_seconds(low_s)} to "
+            f"{format_seconds(high_s)}"
+        )
+        yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=f"{latency}.p99")
 
 
 def _describe(size: float, what: str, min_size: int) -> str:
