@@ -140,11 +140,18 @@ class FillEstimator:
         return np.minimum(estimate, self.capacity_bytes)
 
     def _estimate_server_bytes(self, server_bytes: Floats, room_bytes: Floats, is_working: Mask) -> Floats:
-        """Return the real bytes of each server, by comparison with those that have as much room in all their domains."""
+        """Return the real bytes of each server, by comparison with its peers.
+
+        Peers have equally much room in all their domains, and had so at the start. A server that has lost a disk takes
+        more copies than one that never had the disk, since it holds no other replica of the lost chunks.
+        """
         view = self._layout.view
         servers = np.flatnonzero(room_bytes)
-        domains = (view.rack, view.power_domain, view.zone)
-        traits = np.column_stack([room_bytes, *(np.bincount(domain, room_bytes)[domain] for domain in domains)])
+        start_room_bytes = np.bincount(self._server_of, self.capacity_bytes * self.is_present, view.count)
+        domains = (np.arange(view.count), view.rack, view.power_domain, view.zone)
+        traits = np.column_stack(
+            [np.bincount(domain, room)[domain] for room in (room_bytes, start_room_bytes) for domain in domains]
+        )
         kinds = np.unique(traits[servers], axis=0, return_inverse=True)[1].ravel()
         real_bytes = server_bytes.copy()
         # A loss leaves some servers with few peers or none, so the mean of a kind has noise too. That of the layout is
