@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel.jit.compiled import compiled, inlined
+from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.copies.failures import NO_TIMEOUT, find_timeout_ns, start_failing
 from feitian_sim.pangu.batched.copies.heap import get_copy_at, move_behind_heap, push
 from feitian_sim.pangu.batched.copies.shares import set_rate
@@ -186,12 +187,17 @@ def _is_broken(table: Table, copies: Copies, copy: Copy) -> bool:
     return mask_missing(table, copy.group, SILENT) & copy.source_mask != 0
 
 
+def _measure_done_ratio(copies: Copies, copy: Copy) -> float:
+    """Return the share of a running row's real copies that it has moved so far."""
+    progress_ratio = measure_progress_ratio(copies, copy, copies.progress.clock_ns)
+    return 1 - (1 - progress_ratio) * copy.remaining / copy.weight
+
+
 def _add_moved_bytes(copies: Copies, copy: Copy, totals: Lane) -> None:
     """Add what a running copy has moved so far. A single decoded piece is written after it has been read."""
     if copy.phase == FAILING:
         return
-    progress_ratio = measure_progress_ratio(copies, copy, copies.progress.clock_ns)
-    done_ratio = 1 - (1 - progress_ratio) * copy.remaining / copy.weight
+    done_ratio = _measure_done_ratio(copies, copy)
     is_single = copy.weight == 1
     read_ratio = 1.0 if is_single and copy.phase == WRITING else done_ratio
     totals.written_bytes += 0 if is_single and copy.phase == READING else int(done_ratio * copy.written_bytes)
@@ -204,6 +210,15 @@ def measure_running(copies: Copies, totals: Rows[Lane]) -> None:
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
         _add_moved_bytes(copies, copy, totals[copy.lane])
+
+
+@compiled(lambda _, copies, *__: 60 * copies.progress.running_count)
+def measure_arrived(table: Table, copies: Copies, arrived_bytes: Floats) -> None:
+    """Add what the running weighted rows have written so far to the ``arrived_bytes`` of their target servers."""
+    for position in range(copies.progress.running_count):
+        copy = get_copy_at(copies, position)
+        if copy.weight > 1 and copy.phase != FAILING:
+            arrived_bytes[table.server_of[copy.target_disk]] += _measure_done_ratio(copies, copy) * copy.written_bytes
 
 
 def _fail_repair(table: Table, copies: Copies, copy: Copy, has_timed_out: bool) -> None:

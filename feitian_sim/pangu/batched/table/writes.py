@@ -103,7 +103,7 @@ class Ingest:
         self._on_added = on_added
         self._capacity_bytes = scheduler.copies.room_bytes.copy()
         self._headroom_bytes = compute_headroom(self._capacity_bytes, config.full_at.writes)
-        self._noise = RowNoise(table, self._capacity_bytes)
+        self._noise = RowNoise(table, self._capacity_bytes, scheduler)
         self._history = WriteHistory(view.count, int(table.arrays.lengths[:_SAMPLE].max(initial=0)) or config.chunk_size)
         # By disk: the deleted files that still count when a server chooses among its disks.
         self._kept_bytes = np.zeros(len(self._capacity_bytes), dtype=np.int64)
