@@ -36,6 +36,7 @@ from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import CHUNK_SERVER_ROLE, BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR, RESPREAD, LogRow
 from feitian_sim.pangu.batched.facts import DataLost, Weighted
+from feitian_sim.pangu.batched.loads.crowding import CROWDING_SHORTFALL
 from feitian_sim.pangu.batched.loads.disk_latencies import DiskLatencies
 from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
 from feitian_sim.pangu.batched.loads.request_hardware import create_caches, list_demands, subtract_cache_hits
@@ -378,7 +379,7 @@ class BatchedRuns:
             sim.run_until(duration_ns)
         outcome = _create_outcome(cell, losses, LogRow.join(logs) if keep_repairs else None)
         disks = cell.table.arrays.disks[: len(self.layout.table if table is None else table)] if keep_table else None
-        cell.dissolve()
+        _dissolve(cell)
         return replace(outcome, disks=disks, lost_groups=tuple(np.diff(lost_so_far).tolist()))
 
     def follow_loss(self, loss: Fault | None, table: GroupTable | None = None, *, has_loads: bool = True) -> Aftermath:
@@ -399,7 +400,7 @@ class BatchedRuns:
                 cell.enable_splitting(self.layout)
                 faults.install(sim, datacenter, cell.daemons, [] if loss is None else [loss])
                 aftermath = watch.follow(cell, self._config, self.rebalancer, start_ns=(loss and loss.at) or 0)
-            cell.dissolve()
+            _dissolve(cell)
             del sim, watch, datacenter, cell
             gc.collect(0)
         return aftermath
@@ -446,7 +447,9 @@ class BatchedRuns:
                 faults.install(sim, datacenter, cell.daemons, [loss])
                 at_risk_s = watch.measure_repair_s(cell, start_ns=start_ns, window_ns=window_ns)
             shortfall = find_shortfall(requests.find_copy_shortfalls(), "pangu.time_at_risk_s")
-            cell.dissolve()
+            if shortfall is None and requests.crowding.is_missed:
+                shortfall = CROWDING_SHORTFALL
+            _dissolve(cell)
             del sim, watch, datacenter, cell, requests
             gc.collect(0)
         return at_risk_s, shortfall
@@ -529,6 +532,13 @@ class BatchedRuns:
         for daemon in idle:
             daemon.start()
         return idle
+
+
+def _dissolve(cell: BatchedCell) -> None:
+    """Free a cell that has run on hardware of its own. The garbage collector would take twice as long for its disks."""
+    cell.dissolve()
+    for disk in cell.disks:
+        vars(disk).clear()
 
 
 def _list_named_roles(injecting: Sequence[Fault]) -> list[str]:

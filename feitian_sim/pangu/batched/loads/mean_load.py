@@ -153,6 +153,24 @@ class MeanLoad:
         self._cell.scheduler.set_available(self._update_shares())
         return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
 
+    def estimate_disk_ratios(self, demands: Sequence[Demand]) -> tuple[float, float]:
+        """Return the shares of their time that the disks in service spend on the seeks of loads, and on their bytes."""
+        is_alive = self._cell.view.alive[self._server_of]
+        disk_count = max(1, int(is_alive.sum()))
+        seek_ratio = 0.0
+        transfer_ratio = 0.0
+        for demand in demands:
+            seeks_ns, transfer_ns = self._time_request(demand)
+            disk_requests_per_ns = demand.rate / disk_count / SECOND
+            seek_ratio += disk_requests_per_ns * _sum_in_order(seeks_ns * is_alive) / disk_count
+            transfer_ratio += disk_requests_per_ns * _sum_in_order(transfer_ns * is_alive) / disk_count
+        return seek_ratio, transfer_ratio
+
+    def _time_request(self, demand: Demand) -> tuple[Floats, Floats]:
+        """Return the nanoseconds of all seeks and of all bytes of one request, if each disk served it alone."""
+        seeks_ns = (demand.accesses - demand.syncs) * self._seek_ns + demand.syncs * self._sync_ns
+        return seeks_ns, demand.size_bytes * self._byte_ns
+
     def _weigh_disks(self) -> Floats:
         """Return the mean data on each disk's kind, relative to the mean of all disks in service."""
         is_alive = self._cell.view.alive[self._server_of]
@@ -182,8 +200,7 @@ class MeanLoad:
         bytes_per_s = np.zeros(len(capacity))
         for demand in active:
             rate = demand.rate / max(1, int(disks.sum()))
-            seeks_ns = (demand.accesses - demand.syncs) * self._seek_ns + demand.syncs * self._sync_ns
-            transfer_ns = demand.size_bytes * self._byte_ns
+            seeks_ns, transfer_ns = self._time_request(demand)
             on_disks[BUSY_NS] += rate * (seeks_ns + transfer_ns)
             queue_ns = rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
             on_disks[QUEUE_NS] += queue_ns

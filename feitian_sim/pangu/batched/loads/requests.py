@@ -38,6 +38,7 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.loads.backlogs import Overload
 from feitian_sim.pangu.batched.loads.closed_loads import ClosedLoad
+from feitian_sim.pangu.batched.loads.crowding import CROWDING_SHORTFALL, WRITES_CROWD, WriteCrowding
 from feitian_sim.pangu.batched.loads.histograms import Histograms
 from feitian_sim.pangu.batched.loads.mean_load import Demand
 from feitian_sim.pangu.batched.loads.request_hardware import (
@@ -177,6 +178,7 @@ class Requests:
         self.utilization = Utilization(
             datacenter, self.hardware.measure_busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
         )
+        self.crowding = WriteCrowding(cell, layout.policy, self.hardware.mean)
         #: Sentences about results outside the tested range; complete at the end of the run.
         self.warnings: list[Diagnostic] = []
         # A little more, so that chance does not leave a run short of its budget.
@@ -408,6 +410,7 @@ class Requests:
             self._budget -= cost
         self._repair_budget = max(0.0, self._repair_budget - self._repair_share * whole)
         self.hardware.account(window_ns, count, weight)
+        self.crowding.add_segment(self._list_closed_writes(active), span_ns=span_ns, weight=weight)
         for number, load in enumerate(self._loads):
             self._without_file[number] += weight * load.without_file
             load.without_file = 0
@@ -421,6 +424,14 @@ class Requests:
             self._consider_windows()
         if self._offered > self._max_offered_in_repair and self._cell.scheduler.lanes[REPAIR].active:
             self._max_offered_in_repair = self._offered
+
+    def _list_closed_writes(self, active: list[int]) -> list[Demand]:
+        """Return the demands of the closed write loads among the ``active`` ones, at their highest rates."""
+        return [
+            replace(self._demands[number], rate=load.peak_rate)
+            for number, load in self._closed.items()
+            if number in active and load.config.kind == "write"
+        ]
 
     def _skip(self, active: list[int], gap_ns: int) -> None:
         """Let the time before the present segment's window pass, in which no request is simulated."""
@@ -770,6 +781,9 @@ class Requests:
                 )
         self.utilization.emit()
         self._report_overload()
+        if self.crowding.is_missed:
+            message = f"{CROWDING_SHORTFALL.reason}: raise {REQUEST_BUDGET} to at least half of the run's requests"
+            self.warnings.append(create_warning(WRITES_CROWD, message))
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]
             ages_ms = (traffic.progress.now_ns - rows["start_ns"] + rows["extra_ns"]) // MILLISECOND
