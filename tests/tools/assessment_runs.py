@@ -22,8 +22,9 @@ import numpy as np
 from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Assessment, Clients, RepairOutcome, Room, Section
+from feitian_sim.experiments.assessment.model import Assessment, Clients, RepairOutcome, Room, Section, UnitLoss
 from feitian_sim.experiments.assessment.observed import observe, reload
+from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.assessment.rows import tabulate_design
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.experiments.runs.single_run import Done
@@ -55,7 +56,13 @@ _MIXES = (
     (("read", False), ("write", False)),
 )
 #: The lowest and the highest ratio of the table's value to that of the runs.
-_TOLERANCES = {"capacity": (0.98, 1.02), "repair time": (0.85, 1.15), "throughput": (0.85, 1.15), "p99": (1 / 1.5, 1.5)}
+_TOLERANCES = {
+    "capacity": (0.98, 1.02),
+    "repair time": (0.85, 1.15),
+    "sample of units": (0.85, 1.15),
+    "throughput": (0.85, 1.15),
+    "p99": (1 / 1.5, 1.5),
+}
 #: A further seed falls outside the range of n others with a probability of 2 / (n + 1).
 _SEEDS = 6
 _MB = 10**6
@@ -279,6 +286,33 @@ def _describe_hardware(design: Design, level: str) -> dict[str, tuple[float, flo
     return dict(zip(units.names, zip(capacities_bytes, disk_counts, strict=True), strict=True))
 
 
+def _represent(design: Design, unit: str, losses: dict[str, UnitLoss]) -> UnitLoss:
+    """Return what the table says about a unit that is not among its ``losses``: the loss of one with the same hardware.
+
+    With fixed groups, the table has only a sample for the mean (:func:`compare_sample`), so the unit is named instead.
+    """
+    level = next(iter(losses.values())).level
+    if design.runs.layout.policy.has_fixed_groups:
+        return time_losses(design, level, {unit: 1.0})[0]
+    hardware = _describe_hardware(design, level)
+    peers = [loss for name, loss in losses.items() if hardware[name] == hardware[unit]]
+    return max(peers, key=lambda loss: loss.weight)
+
+
+def compare_sample(policy: str, design: Design, level: str) -> list[Comparison]:
+    """Compare the mean and the longest repair of the units that the table loses with those of all units."""
+    weights = design.losses.choose_for_times(level)
+    losses = {name: design.losses.lose(level, name).loss for name in design.losses.units[level].names}
+    times_s = {name: loss.at_risk_s for name, loss in losses.items() if loss is not None}
+    mean_s = math.fsum(weight * times_s[name] for name, weight in weights.items()) / len(times_s)
+    worst_s = max(times_s[name] for name in weights)
+    compare = partial(Comparison, policy=policy, quantity="sample of units")
+    return [
+        compare(subject=f"mean {level}", value=mean_s, run=lambda _: math.fsum(times_s.values()) / len(times_s)),
+        compare(subject=f"worst {level}", value=worst_s, run=lambda _: max(times_s.values())),
+    ]
+
+
 def _compare_clients(policy: str, design: Design, assessment: Assessment, random: Random | None) -> Iterator[Comparison]:
     """Besides the clients' unit, the runs lose a ``random`` one: if possible, one that the table has not lost."""
     clients = assessment.clients
@@ -289,19 +323,17 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
     loads = select_simulated_loads(design.loaded.scenario).values()
     losses = {loss.unit: loss for loss in assessment.incidents[clients.level]}
     units = design.losses.units[clients.level]
-    hardware = _describe_hardware(design, clients.level)
     phases: list[tuple[str, str, str | None, float, dict[str, float], float | None]] = [
         ("before", "", None, 2.0 * START_S, clients.p99_before_s, clients.throughput_before_per_s)
     ]
     if all(loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) for loss in losses.values()):
+        if len(losses) < len(units.names):
+            yield from compare_sample(policy, design, clients.level)
         others = [unit for unit in units.names if unit != clients.unit]
         others = [unit for unit in others if unit not in losses] or others
         for unit in (*(random.sample(others, 1) if random else ()), clients.unit):
             incident = f"{clients.level}={unit}"
-            # A unit that the table has not lost is represented by one with the same hardware.
-            peers = [loss for name, loss in losses.items() if hardware[name] == hardware[unit]]
-            typical = max(peers, key=lambda loss: loss.weight)
-            loss = losses.get(unit, typical)
+            loss = losses.get(unit) or _represent(design, unit, losses)
             at_risk_s = loss.at_risk_s
             run = partial(runs.read_metric, AT_RISK, incident, at_risk_s)
             yield compare(

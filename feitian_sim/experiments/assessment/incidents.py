@@ -31,7 +31,7 @@ def simulate_incidents(
         if len(losses.units["machine"].names) > 1:
             wanted.add("machine")
     losses_by_incident = {
-        level: time_losses(design, level, losses.choose(level))
+        level: time_losses(design, level, losses.choose_for_times(level))
         for level, units in losses.units.items()
         if level in wanted and units.names[0]
     }

@@ -1,9 +1,9 @@
 """Times the repairs of a level beside the requests of the scenario's loads.
 
-Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. That mean knows neither
-hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again beside
-requests, as in a run, and those that are nearly as long keep their proportion to it. A much shorter repair has another
-bottleneck, and is simulated again in the same way.
+Each loss is first simulated beside the mean of the loads, which is cheap and gives its outcome. That mean knows neither
+hot files, nor how much a closed load slows down during the repair. So each repair is simulated again beside requests, as
+in a run. The longest repair comes first. The others keep their proportion to it if only chance distinguishes the units,
+or if reads have changed its time no more than their mean has.
 
 If requests pile up beside the repair, its time depends on the length of their windows. As in a run, the sample is then
 refined once, and the time is withheld if that does not suffice.
@@ -30,8 +30,8 @@ _MIN_REQUESTS = 10_000
 #: Beside writes, a repair ends about a tenth too early with that few.
 _MIN_REQUESTS_WITH_WRITES = 50_000
 _REQUESTS_PER_CLIENT = 200
-#: A repair that takes at least this share of the time of another is slowed by requests as that one is.
-_SIMILAR_RATIO = 0.85
+#: Two times of the same repair count as equal if they differ by at most this share.
+_EQUAL_RATIO = 0.03
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,27 +55,30 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
     }
     if not select_simulated_loads(design.loaded.scenario) or not repaired:
         return tuple(losses.values())
-    names = sorted(repaired, key=lambda name: -repaired[name].at_risk_s)
-    while names:
-        longest = repaired[names[0]]
-        timing = _time_beside_requests(design, longest, names[0], count_timing_requests(design))
-        if timing.shortfall is not None:
-            refined_budget = REFINEMENT * choose_request_budget(design.loaded, ())
-            timing = _time_beside_requests(design, longest, names[0], refined_budget)
-        reason = "" if timing.shortfall is None else f"{timing.shortfall.reason}: {format_remedy(timing.shortfall)}"
-        waiting_s = _find_waiting_s(longest)
-        ratio = max(0.0, timing.at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
-        while names and repaired[names[0]].at_risk_s >= _SIMILAR_RATIO * longest.at_risk_s:
-            name = names.pop(0)
-            outcome = repaired[name].outcome if timing.has_ended else RepairOutcome.UNFINISHED
-            losses[name] = replace(_stretch(repaired[name], ratio), outcome=outcome, withheld_reason=reason)
+    longest = max(repaired, key=lambda name: repaired[name].at_risk_s)
+    longest_timing = _time_with_refinement(design, repaired[longest], longest)
+    is_slowed_alike = design.losses.is_symmetric or _confirms_mean_load(design, repaired[longest], longest_timing)
+    for name, loss in repaired.items():
+        if name == longest or is_slowed_alike:
+            losses[name] = _apply_timing(loss, longest_timing, timed_loss=repaired[longest])
+        else:
+            losses[name] = _apply_timing(loss, _time_with_refinement(design, loss, name), timed_loss=loss)
     return tuple(losses.values())
+
+
+def _confirms_mean_load(design: Design, loss: UnitLoss, timing: _Timing) -> bool:
+    """Return whether the requests slow a repair as their mean does. Writes depend on the fills, and so on the loss."""
+    is_equal = abs(timing.at_risk_s - loss.at_risk_s) <= _EQUAL_RATIO * loss.at_risk_s
+    return is_equal and timing.shortfall is None and not _has_writes(design)
+
+
+def _has_writes(design: Design) -> bool:
+    return any(load.kind == "write" for load in select_simulated_loads(design.loaded.scenario).values())
 
 
 def count_timing_requests(design: Design) -> int:
     """Return the requests to simulate beside a repair whose latencies are not needed."""
-    has_writes = any(load.kind == "write" for load in select_simulated_loads(design.loaded.scenario).values())
-    min_count = _MIN_REQUESTS_WITH_WRITES if has_writes else _MIN_REQUESTS
+    min_count = _MIN_REQUESTS_WITH_WRITES if _has_writes(design) else _MIN_REQUESTS
     return min(design.config.request_budget, max(min_count, _REQUESTS_PER_CLIENT * _count_closed_clients(design)))
 
 
@@ -83,6 +86,26 @@ def _count_closed_clients(design: Design) -> int:
     scenario = design.loaded.scenario
     loads = select_simulated_loads(scenario).values()
     return sum(load.count_clients(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
+
+
+def _time_with_refinement(design: Design, loss: UnitLoss, name: str) -> _Timing:
+    """Time the repair after the loss of the unit of this full name, again if the first sample falls short."""
+    timing = _time_beside_requests(design, loss, name, count_timing_requests(design))
+    if timing.shortfall is None:
+        return timing
+    return _time_beside_requests(design, loss, name, REFINEMENT * choose_request_budget(design.loaded, ()))
+
+
+def _apply_timing(loss: UnitLoss, timing: _Timing, *, timed_loss: UnitLoss) -> UnitLoss:
+    """Return ``loss`` with copies that the requests slow as much as those of ``timed_loss``, which has ``timing``."""
+    waiting_s = _find_waiting_s(timed_loss)
+    ratio = max(0.0, timing.at_risk_s - waiting_s) / (timed_loss.at_risk_s - waiting_s)
+    shortfall = timing.shortfall
+    return replace(
+        _stretch(loss, ratio),
+        outcome=loss.outcome if timing.has_ended else RepairOutcome.UNFINISHED,
+        withheld_reason="" if shortfall is None else f"{shortfall.reason}: {format_remedy(shortfall)}",
+    )
 
 
 def _time_beside_requests(design: Design, loss: UnitLoss, name: str, request_budget: int) -> _Timing:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import statistics
 from pathlib import Path
 from typing import Any
 
@@ -202,6 +203,89 @@ def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> 
     loss = "faults=[{kind: machine-loss, at: 60s, target: {rack: r10, mode: all}}]"
     done = observe(loaded, 0, [loss, "duration=30min", "baseline=false", "pangu.request_budget=10000"])
     assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
+
+
+def test_heavy_rows_keep_the_lag_of_servers_whose_copies_the_writes_slow(tmp_path: Path) -> None:
+    """The writes crowd the servers that lag. With single chunks, the repair mostly takes 475 to 510 s."""
+    cluster = {"racks": 9, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}
+    pangu = {"chunk_size": "64MB", "dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}}
+    pangu |= {"max_pieces": 2700, "request_budget": 10_000}
+    reads = {"kind": "read", "read_size": "8MB", "arrival": {"kind": "poisson", "rate": "14/s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, reads, _WRITERS | {"file_size": "2MB", "clients": 3})
+    times_s = [time_losses(Design(loaded, run), "rack", {"r0": 1.0})[0].at_risk_s for run in range(5)]
+    assert statistics.median(times_s) == pytest.approx(490, rel=0.15)
+
+
+@pytest.mark.parametrize(
+    ("placement", "writes", "is_withheld"),
+    [
+        ("pangu", {"file_size": "250kB"}, True),
+        ("two-choices", {"file_size": "250kB"}, True),
+        ("rack-spread", {"file_size": "250kB"}, False),
+        ("pangu", {"file_size": "8MB"}, False),
+        ("pangu", {"file_size": "250kB", "think": "5s"}, False),
+    ],
+)
+def test_the_table_withholds_what_the_crowding_of_small_writes_decides(
+    tmp_path: Path, placement: str, writes: dict[str, str], is_withheld: bool
+) -> None:
+    """Only a heavy load of small writes, under a policy that prefers emptier servers, crowds those that lag."""
+    cluster = {"racks": 9, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "4TB"}}}
+    pangu = {"placement": placement, "dataset": {"fill": "50%"}, "request_budget": 10_000}
+    loaded = load_scenario(tmp_path, cluster, pangu, _WRITERS | writes)
+    assumptions = describe_assumptions(loaded, "rack")
+    cells = list_cells([assess(Design(loaded), assumptions, [Section.INCIDENTS, Section.CLIENTS], ["rack"])], assumptions)
+    assert cells["design.throughput_before_per_s"].value is not None
+    for name in ("design.rack_at_risk_s", "design.throughput_repair_per_s"):
+        assert (cells[name].value is None) == is_withheld
+        assert ("small writes crowd" in cells[name].reason) == is_withheld
+
+
+@pytest.mark.parametrize(("request_budget", "is_warned"), [(5_000, True), (10**9, False)])
+def test_a_run_warns_if_its_windows_miss_the_crowding_of_small_writes(
+    tmp_path: Path, request_budget: int, is_warned: bool
+) -> None:
+    cluster = {"racks": 9, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "200GB"}}}
+    pangu = {"dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}, "request_budget": request_budget}
+    loaded = load_scenario(tmp_path, cluster, pangu, _WRITERS | {"file_size": "250kB"})
+    loss = "faults=[{kind: machine-loss, at: 5s, target: {rack: r4, mode: all}}]"
+    diagnostics = observe(loaded, 0, [loss, "baseline=false"]).record.diagnostics
+    assert any("small writes crowd" in each.message for each in diagnostics) == is_warned
+
+
+@pytest.mark.parametrize(
+    ("reads", "timed_count"),
+    [({"read_size": "64MB", "clients": 12}, 6), ({"read_size": "1MB", "arrival": {"kind": "poisson", "rate": "2/s"}}, 1)],
+    ids=["closed", "light"],
+)
+def test_unlike_repairs_have_the_times_that_they_have_alone(
+    tmp_path: Path, reads: dict[str, Any], timed_count: int
+) -> None:
+    """Closed reads slow each repair by another factor. Their mean describes light reads, so one repair is timed."""
+    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
+    loaded = load_scenario(
+        tmp_path, cluster, {"placement": "copyset", "dataset": {"fill": "50%"}}, {"kind": "read"} | reads
+    )
+    steps: list[str] = []
+    design = Design(loaded, notify=steps.append)
+    weights = design.losses.choose_for_times("rack")
+    together_s = [loss.at_risk_s for loss in time_losses(design, "rack", weights)]
+    assert sum("beside requests" in step for step in steps) == timed_count
+    alone_s = [time_losses(design, "rack", {name: 1.0})[0].at_risk_s for name in weights]
+    assert together_s == pytest.approx(alone_s, rel=0.03)
+
+
+def test_a_machine_that_has_lost_a_disk_is_no_peer_of_those_that_had_one_less(tmp_path: Path) -> None:
+    """It holds no other replica of the lost chunks, so it gains more than they do. That is no noise of the rows."""
+    kinds = [{"name": "old", "racks": 10}, {"name": "new", "racks": 2, "machine": {"disks": 2}}]
+    machine = {"disks": 1, "disk": {"preset": "ssd-1tb", "capacity": "400GB"}}
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": machine, "machines": kinds}
+    loaded = load_scenario(
+        tmp_path, cluster, {"placement": "two-choices", "chunk_size": "16MB", "dataset": {"fill": "70%"}}
+    )
+    designs = (Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (54_000, 10**9))
+    weighted, single = (design.losses.lose("disk", "r11/m0/d0").ratio for design in designs)
+    assert weighted == pytest.approx(single, rel=0.01)
 
 
 def load_overloading_writes(folder: Path, request_budget: int) -> Loaded:

@@ -122,6 +122,31 @@ def test_racks_with_equal_bytes_but_unequal_machines_are_all_lost(tmp_path: Path
     assert len(design.losses.choose("rack")) == 6
 
 
+@pytest.mark.parametrize("placement", ["tiered", "copyset", "crush"])
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_the_sample_of_disks_gives_the_times_of_all_under_fixed_groups(tmp_path: Path, placement: str, seed: int) -> None:
+    """Equally full disks differ by a factor of two or more, so one of them cannot stand for the others."""
+    design = create_small_design(
+        tmp_path, f"seed={seed}", f"pangu.placement={placement}", "cluster.racks=10", "cluster.machines_per_rack=1"
+    )
+    weights = design.losses.choose_for_times("disk")
+    all_units = dict.fromkeys(design.losses.units["disk"].names, 1.0)
+    assert sum(weights.values()) == pytest.approx(20)
+    assert summarize(design, "disk", weights) == pytest.approx(summarize(design, "disk", all_units), rel=0.1)
+
+
+def test_the_disk_that_sends_the_most_bytes_to_one_other_is_lost(tmp_path: Path) -> None:
+    design = create_small_design(tmp_path, "pangu.placement=crush", "cluster.racks=15")
+    units = design.losses.units["disk"]
+    gains_bytes = [design.losses.fills.predict_gains(units.of_disks == unit).max() for unit in range(len(units.names))]
+    assert max(gains_bytes[units.names.index(name)] for name in design.losses.choose("disk")) == max(gains_bytes)
+
+
+def test_the_sample_of_large_units_stays_small_if_their_times_agree(tmp_path: Path) -> None:
+    design = create_design(tmp_path, "pangu.placement=rendezvous", "cluster.racks=20", "cluster.machines_per_rack=4")
+    assert len(design.losses.choose_for_times("rack")) <= 4
+
+
 def test_the_rack_that_a_users_policy_cannot_repair_is_found(tmp_path: Path) -> None:
     """The layout is even, so it does not show that the policy treats one rack differently."""
     design = create_small_design(tmp_path, "pangu.placement=own.py:NeedsRack3", "cluster.machines_per_rack=1")
