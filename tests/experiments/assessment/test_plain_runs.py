@@ -205,6 +205,19 @@ def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> 
     assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
 
 
+def test_the_copies_of_heavy_rows_arrive_in_steps_even_if_all_writes_are_simulated(tmp_path: Path) -> None:
+    """Writes crowd the servers whose next chunk has not arrived. Evenly spread writes slowed the repair by 30 %."""
+    cluster = {"racks": 8, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "480GB"}}}
+    pangu = {"replicas": 2, "chunk_size": "16MB", "dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, _WRITERS | {"file_size": "2MB", "clients": 4})
+    settings = ["faults=[{kind: machine-loss, at: 5s, target: {machine: r3/m1}}]", "duration=3min", "baseline=false"]
+    weighted_s, single_s = (
+        observe(loaded, 0, [*settings, f"pangu.max_pieces={pieces}"]).record.metrics["pangu.time_at_risk_s"]
+        for pieces in (9_600, 10**9)
+    )
+    assert weighted_s == pytest.approx(single_s, rel=0.1)
+
+
 def test_heavy_rows_keep_the_lag_of_servers_whose_copies_the_writes_slow(tmp_path: Path) -> None:
     """The writes crowd the servers that lag. With single chunks, the repair mostly takes 475 to 510 s."""
     cluster = {"racks": 9, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}

@@ -33,6 +33,7 @@ class RowNoise:
         self._capacity_bytes = capacity_bytes
         arrays = table.arrays
         self._weight = int(arrays.weights.max(initial=1))
+        self.has_weighted_rows = self._weight > 1
         self._row_bytes = self._weight * int(arrays.lengths[:, 0].max(initial=0)) if self._weight > 1 else 0
         #: By disk: what has been written, less what has been deleted. These files have no weight, and so no noise.
         self.written_bytes = np.zeros(len(capacity_bytes), dtype=np.int64)

@@ -26,8 +26,9 @@ _GOLDEN_RATIO = (1 + math.sqrt(5)) / 2
 class WriteHistory:
     """The bytes of each server that count for placement and differ from those in the table. They take no room."""
 
-    def __init__(self, server_count: int, copy_bytes: int) -> None:
+    def __init__(self, server_count: int, copy_bytes: int, *, has_weighted_rows: bool) -> None:
         self._copy_bytes = copy_bytes
+        self._has_weighted_rows = has_weighted_rows
         # By server: the bytes that no load has written, and how far its next copy has come. The servers are not in step.
         self._copied_bytes: Floats | None = None
         self._phases = np.arange(server_count) * _GOLDEN_RATIO % 1.0
@@ -43,9 +44,10 @@ class WriteHistory:
     def follow_copies(self, copied_bytes: Floats, is_alive: Mask, weight: float) -> None:
         """Let what copies have added since the last call arrive in steps of ``weight`` copies.
 
-        ``copied_bytes``: what each server holds apart from written files.
+        ``copied_bytes``: what each server holds apart from written files. With weighted rows that is an estimate, which
+        grows evenly, so it needs the steps even if every request is simulated.
         """
-        if self._copied_bytes is not None and weight > 1:
+        if self._copied_bytes is not None and (weight > 1 or self._has_weighted_rows):
             added_bytes = (copied_bytes - self._copied_bytes) * is_alive
             step_bytes = weight * self._copy_bytes
             steps, self._phases = np.divmod(self._phases + added_bytes / step_bytes, 1.0)

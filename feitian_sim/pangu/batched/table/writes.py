@@ -104,7 +104,8 @@ class Ingest:
         self._capacity_bytes = scheduler.copies.room_bytes.copy()
         self._headroom_bytes = compute_headroom(self._capacity_bytes, config.full_at.writes)
         self._noise = RowNoise(table, self._capacity_bytes, scheduler)
-        self._history = WriteHistory(view.count, int(table.arrays.lengths[:_SAMPLE].max(initial=0)) or config.chunk_size)
+        copy_bytes = int(table.arrays.lengths[:_SAMPLE].max(initial=0)) or config.chunk_size
+        self._history = WriteHistory(view.count, copy_bytes, has_weighted_rows=self._noise.has_weighted_rows)
         # By disk: the deleted files that still count when a server chooses among its disks.
         self._kept_bytes = np.zeros(len(self._capacity_bytes), dtype=np.int64)
         self._ends = np.zeros(0)
