@@ -94,7 +94,8 @@ def _check_p99(size: float, what: str, latency: str, tables: Tables) -> Iterator
     if not _MIN_FOR_P99 <= size < math.inf:
         return
     latencies = next(metric for metric in METRICS if metric.id == latency).compute(tables)
-    if not isinstance(latencies, Durations):
+    if not isinstance(latencies, Durations) or latencies.is_shortened:
+        # The p99 of a lasting overload is reported as a lower bound.
         return
     share = PERCENTILES["p99"]
     margin = _STANDARD_ERRORS * math.sqrt(share * (1 - share) / size)
