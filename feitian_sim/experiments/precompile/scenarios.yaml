@@ -27,6 +27,13 @@ faults:
   - {kind: machine-loss, at: 10s, target: {rack: r1}}
   - {kind: machine-loss, at: 50s, target: {rack: r2}}
 ---
+name: writes-beside-weighted-rows
+duration: 1m
+cluster: {racks: 5, machines_per_rack: 1, machine: {disks: 1}}
+pangu: {model: batched, max_pieces: 300, dataset: {bytes: 12GB}, heartbeat: {timeout: 10s}}
+load: [{kind: write, file_size: 1MiB, arrival: {kind: poisson, rate: 1/s}}]
+faults: [{kind: machine-loss, at: 10s, target: {rack: r4}}]
+---
 name: codes-and-damage
 duration: 2m
 cluster: {racks: 5, machines_per_rack: 1, machine: {disks: 2}}
