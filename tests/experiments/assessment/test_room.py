@@ -176,12 +176,14 @@ def test_a_loss_takes_as_long_as_in_an_ordinary_run_whatever_the_scenario_plans(
 
 def test_typical_units_hold_the_mean_bytes_of_a_large_level() -> None:
     design = create_design(create_generations(2, 2, 20), {"placement": "copyset", "dataset": {"fill": "30%"}})
-    assert list(list_losses(design)) == ["disk", "machine", "rack"]
+    timed = list_losses(design)
+    assert list(timed) == ["disk", "machine", "rack"]
     for level, count in (("disk", 36), ("machine", 18)):
-        losses = [fill.loss for fill in design.losses.lose_level(level)]
-        assert len(losses) < 10
-        assert sum(loss.weight for loss in losses) == pytest.approx(count)
-        assert sum(loss.weight * loss.rebuilt_bytes for loss in losses) == pytest.approx(0.3 * 960e9, rel=0.015)
+        typical = [fill.loss for fill in design.losses.lose_level(level)]
+        assert len(typical) < 10
+        for losses in (typical, timed[level]):
+            assert sum(loss.weight for loss in losses) == pytest.approx(count)
+            assert sum(loss.weight * loss.rebuilt_bytes for loss in losses) == pytest.approx(0.3 * 960e9, rel=0.015)
 
 
 @pytest.mark.parametrize(
