@@ -247,8 +247,13 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         return sets, weights / math.fsum(weights)
 
     def sort_by_tier(self, members: Ints) -> Ints:
-        """Return a copyset's servers in replica order: the first is the chunk's primary."""
+        """Return the servers of a copyset, or of each row, in replica order: the first is the chunk's primary."""
         return members
+
+    def shuffle_members(self, sets: Ints, stream: Stream) -> Ints:
+        """Return each row of ``sets`` in a random replica order, so that no server holds only primaries or parities."""
+        order = np.argsort(stream.uniforms(sets.size).reshape(sets.shape), axis=1, kind="stable")
+        return self.sort_by_tier(np.take_along_axis(sets, order, axis=1))
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
@@ -256,7 +261,8 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         """Choose a copyset for each chunk, at random by weight among those with room for it."""
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
-            return self.draw_sets(filling, filling.usable((), size_bytes), rows, stream)
+            sets = self.draw_sets(filling, filling.usable((), size_bytes), rows, stream)
+            return self.shuffle_members(sets, stream)
 
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
 

@@ -248,7 +248,7 @@ class _UnderRule(PlacementWrapper):
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
             usable = filling.usable((), size_bytes * rule.machine)
             if isinstance(inner, FixedGroupsPlacement) and "groups_on" not in inner.overridden:
-                return inner.draw_sets(filling, usable, rows, stream, rule=rule)
+                return inner.shuffle_members(inner.draw_sets(filling, usable, rows, stream, rule=rule), stream)
             groups = inner.groups_on(filling, usable)
             if self.computes and groups is not None and len(groups) > rows and groups.shape[1] == replicas:
                 # There may be millions of groups, and usually all keep the rule.

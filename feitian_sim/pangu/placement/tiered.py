@@ -160,8 +160,8 @@ class TieredPlacement(FixedGroupsPlacement):
         return targets
 
     def sort_by_tier(self, members: Ints) -> Ints:
-        """Return ``members`` with the servers of the primary tier first."""
-        return members[np.argsort(self._backup[members], kind="stable")]
+        """Return ``members``, or each of its rows, with the servers of the primary tier first."""
+        return np.take_along_axis(members, np.argsort(self._backup[members], kind="stable"), axis=-1)
 
     @property
     def backup(self) -> Mask:

@@ -99,6 +99,17 @@ def test_servers_that_do_not_divide_into_sets_fill_evenly(settings: tuple[str, .
     assert 0.5 < survey.servers.minimum <= survey.servers.maximum < 0.7
 
 
+@pytest.mark.parametrize("setting", ["name=plain", "pangu.spread={rack: 2}", "pangu.max_pieces=30000"])
+@pytest.mark.parametrize("kind", ["copyset", "pangu", "cell"])
+def test_no_server_holds_only_the_data_or_only_the_parities_of_a_dataset(kind: str, setting: str) -> None:
+    overrides = ["pangu.model=batched", "pangu.redundancy=rs-4-2", "pangu.chunk_size=64KiB", f"pangu.placement={kind}"]
+    batched = build(load_text(_CLUSTER, overrides=[*overrides, setting])).batched
+    assert batched is not None
+    servers = batched.layout.build_server_table().astype(np.int64)
+    data_ratios = np.bincount(servers[:, :4].ravel(), minlength=24) / np.bincount(servers.ravel())
+    assert data_ratios == pytest.approx(4 / 6, abs=0.1)
+
+
 @pytest.mark.parametrize(
     ("rack_sizes", "width", "limit", "rounds", "loads", "max_sets"),
     [

@@ -217,7 +217,9 @@ def _deal_to_copysets(
     servers[is_drawn] = policy.draw_sets(view, view.alive, int(is_drawn.sum()), stream)
     servers[~is_drawn] = deal_to_groups(sets.astype(np.int32), shares, sizes[~is_drawn])
     added = np.bincount(servers.ravel(), np.repeat(sizes, servers.shape[1]), view.count)
-    return servers if (view.used_bytes + added <= view.capacity_bytes).all() else None
+    if (view.used_bytes + added > view.capacity_bytes).any():
+        return None
+    return policy.shuffle_members(servers.astype(np.int64), stream).astype(np.int32)
 
 
 def _place(
