@@ -159,14 +159,13 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Return a repair target for each row of ``holders``: the new server of a placement group that has these."""
         exclude = np.flatnonzero(~_mask(view, free)).tolist()
-        holder_sets, set_numbers = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
-        targets = np.full(len(holder_sets), -1)
-        for number, servers in enumerate(holder_sets.tolist()):
+        targets = np.full(len(holders), -1)
+        for servers, rows in group_equal_rows(holders):
             with suppress(PlacementImpossible):
-                (targets[number],) = self.place(view, 1, stream, exclude=exclude, existing=servers)
+                (targets[rows],) = self.place(view, 1, stream, exclude=exclude, existing=servers)
         members = self.draw_ambiguous_members(view, free, holders, stream)
         is_apart = (view.rack[holders] != view.rack[members, np.newaxis]).all(axis=1)
-        return np.where((members >= 0) & is_apart, members, targets[set_numbers.ravel()])
+        return np.where((members >= 0) & is_apart, members, targets)
 
     def draw_ambiguous_members(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """For each row of ``holders`` that several groups have, draw a further ``free`` member of these groups.

@@ -14,7 +14,7 @@ import numpy as np
 from pydantic import PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, Stream
-from feitian_sim.pangu.placement.bulk import fill_in_blocks
+from feitian_sim.pangu.placement.bulk import fill_in_blocks, group_equal_rows
 from feitian_sim.pangu.placement.by_rule import place_by_rule, repair_by_rule
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush import CrushPlacement
@@ -291,13 +291,13 @@ class _UnderRule(PlacementWrapper):
         if not isinstance(self._inner, HashedGroupsPlacement):
             return self._repair_in_groups(view, free, holders, stream)
         # The chunks of a placement group have the same holders, and so the same target.
-        groups, group_of = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
-        space, targets = np.bincount(free, minlength=view.count), np.full(len(groups), -1)
-        for group, row in enumerate(groups.tolist()):
-            choose = self._inner.chooser(view, row, stream, None, 0)
-            (targets[group],) = self._rule.completed(view, space, row, 1, choose, relaxed=True) or [-1]
+        space = np.bincount(free, minlength=view.count)
+        targets = np.full(len(holders), -1)
+        for servers, rows in group_equal_rows(holders):
+            choose = self._inner.chooser(view, servers, stream, None, 0)
+            (targets[rows],) = self._rule.completed(view, space, servers, 1, choose, relaxed=True) or [-1]
         members = self._inner.draw_ambiguous_members(view, free, holders, stream)
-        return self._prefer_own(view, holders, own=members, others=targets[group_of.ravel()])
+        return self._prefer_own(view, holders, own=members, others=targets)
 
     def restrict_targets(self, view: ClusterView, holders: Sequence[int], allowed: Mask) -> Mask:
         # The groups of the inner policy are those of regional chunks.
