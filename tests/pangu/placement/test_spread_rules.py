@@ -120,7 +120,7 @@ def test_policies_keep_their_character():
 
     # 750 pieces on each server; uniform draws deviate by about 26.
     assert np.bincount(placed("pangu").ravel()).std() < 3 < 15 < np.bincount(placed("rack-spread").ravel()).std()
-    assert len(np.unique(placed("copyset"), axis=0)) == 2 * 24 // 3
+    assert len(np.unique(np.sort(placed("copyset"), axis=1), axis=0)) == 2 * 24 // 3
     assert len(np.unique(placed({"kind": "crush", "groups": 10}), axis=0)) == 10
     racks = view.rack[placed("hdfs")]
     assert (racks[:, 0] != racks[:, 1]).all()
