@@ -4,6 +4,9 @@ Each small cluster gets a table of two policies, with the shortcuts of a large c
 requests, and equal units that are lost once. A plain run has a row for each chunk, simulates every request, and deletes
 no file that the scenario keeps. If a value misses its tolerance, the runs are repeated with further seeds, and the value
 is compared with the nearest result.
+
+The sample of a large cluster hardly reaches each disk, so its copies meet the load that the data predicts. Beside open
+workloads, the repair time under that prediction alone is therefore compared with the runs as well.
 """
 
 from __future__ import annotations
@@ -59,6 +62,7 @@ _MIXES = (
 _TOLERANCES = {
     "capacity": (0.98, 1.02),
     "repair time": (0.85, 1.15),
+    "repair time by the mean load": (0.85, 1.15),
     "sample of units": (0.85, 1.15),
     "throughput": (0.85, 1.15),
     "p99": (1 / 1.5, 1.5),
@@ -339,6 +343,13 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
             yield compare(
                 quantity="repair time", subject=incident, value=None if loss.withheld_reason else at_risk_s, run=run
             )
+            if not loss.withheld_reason and all(config.arrival is not None for config in loads):
+                predicted = design.losses.lose(clients.level, unit).loss
+                assert predicted is not None
+                subject = f"{incident} by the mean load"
+                yield compare(
+                    quantity="repair time by the mean load", subject=subject, value=predicted.at_risk_s, run=run
+                )
         phases.append(("repair", "repair_", incident, at_risk_s, clients.p99_repair_s, clients.throughput_repair_per_s))
     for phase, prefix, lost, expected_s, p99_s, throughput_per_s in phases:
         for config in loads:

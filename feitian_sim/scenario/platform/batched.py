@@ -476,13 +476,12 @@ class BatchedRuns:
             datacenter.machine(name).switch_off("not added yet")
         cell = self._create_cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
-            mean_load = MeanLoad(datacenter, cell, self._config)
+            mean_load = MeanLoad(datacenter, cell, self._config, follows_copies=follows_servers)
             all_demands = zip(list_demands(loads, self._config, datacenter), loads.values(), strict=True)
             misses = [subtract_cache_hits(demand, load, self._caches) for demand, load in all_demands]
-            spread_loads = partial(mean_load.expect, misses)
-            spread_loads()
+            mean_load.expect(misses)
             if follows_servers:
-                cell.after_change.append(spread_loads)
+                cell.after_change.append(mean_load.note_change)
         return datacenter, cell
 
     def build_table_on(self, disks: Column, origins: Ints | slice = slice(None), weight: int = 1) -> GroupTable:

@@ -37,3 +37,25 @@ def test_the_table_agrees_with_a_run(name: str, tmp_path: Path) -> None:
     run_s = observe(loaded, 0, []).record.metrics["pangu.time_at_risk_s"]
     assert loss.at_risk_s == pytest.approx(run_s, rel=0.03)
     assert loss.curve[-1] == (loss.at_risk_s, 0.0)
+
+
+MANY_DISKS = """
+name: many-disks
+duration: 3h
+baseline: false
+cluster: {racks: 15, machines_per_rack: 4, machine: {disks: 4, disk: {capacity: 500GB}, nic: 10Gbit/s}}
+pangu: {model: batched, chunk_size: 1GiB, heartbeat: {timeout: 30s}, dataset: {bytes: 24TB, file_size: 1GiB}}
+load: [{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 5000/s}, max_in_flight: 100000}]
+"""
+FOUR_RACKS = "cluster.racks=4 cluster.machines_per_rack=30 pangu.dataset.bytes=40TB load[0].arrival.rate=9000/s"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("settings", "rack"), [("pangu.placement=copyset", "r6"), (FOUR_RACKS, "r1")])
+def test_a_few_requests_on_each_disk_time_a_repair_as_many_do(settings: str, rack: str, tmp_path: Path) -> None:
+    path = tmp_path / "many-disks.yaml"
+    path.write_text(f"{MANY_DISKS}faults: [{{kind: machine-loss, at: 60s, target: {{rack: {rack}, mode: all}}}}]\n")
+    loaded = load(path, [*settings.split(), "cluster.clients.machines=16"])
+    (loss,) = time_losses(Design(loaded), "rack", {rack: 1.0})
+    run = observe(loaded, 0, ["pangu.request_budget=1000000"])
+    assert loss.at_risk_s == pytest.approx(run.record.metrics["pangu.time_at_risk_s"], rel=0.15)

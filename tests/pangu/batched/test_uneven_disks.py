@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 
 from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
@@ -34,5 +35,68 @@ def test_the_first_estimate_of_a_disks_load_follows_its_data(placement, reads_pe
 
     monkeypatch.setattr(MeanLoad, "expect", record)
     build(load_text(MIXED, overrides=[f"pangu.placement={placement}"])).run()
-    # A read takes one seek of 12.7 ms.
-    assert estimates[0][[0, -1]] / 0.0127 == pytest.approx(reads_per_s, rel=0.1)
+    # A read takes one seek of 12.7 ms. Chance scatters the few chunks among the four disks of each size.
+    assert estimates[0].reshape(2, 4).mean(axis=1) / 0.0127 == pytest.approx(reads_per_s, rel=0.1)
+
+
+#: Each server is in one copyset. Alone, either workload keeps the disks about a third busy.
+COPYSETS = """
+name: copysets
+duration: 3h
+baseline: false
+cluster: {racks: 12, machines_per_rack: 2, machine: {disks: 2, disk: {capacity: 100GB}}}
+pangu:
+  model: batched
+  placement: {kind: copyset, scatter_width: 2}
+  request_budget: 1000
+  dataset: {fill: 20%}
+  heartbeat: {timeout: 10s}
+faults: [{kind: machine-loss, at: 60s, target: {machine: r3/m0}}]
+"""
+READS = "load=[{kind: read, read_size: 4KiB, arrival: {kind: poisson, rate: 1200/s}}]"
+WRITES = "load=[{kind: write, file_size: 4KiB, arrival: {kind: poisson, rate: 200/s}}]"
+
+
+def _follow_server_loads(monkeypatch: pytest.MonkeyPatch, *settings: str) -> list[np.ndarray]:
+    """Return the sorted loads of the servers after each prediction in a loss, as multiples of their first loads."""
+    estimates = []
+    update_shares = MeanLoad._update_shares
+
+    def record(mean: MeanLoad):
+        estimates.append(mean.busy_ratios[mean.heads].reshape(24, 2).sum(axis=1))
+        return update_shares(mean)
+
+    monkeypatch.setattr(MeanLoad, "_update_shares", record)
+    loaded = load_text(COPYSETS, overrides=settings)
+    batched = build(loaded).batched
+    assert batched is not None
+    estimates.clear()
+    batched.follow_loss(loaded.scenario.faults[0])
+    return [np.sort(estimate / estimates[0]) for estimate in estimates[1:]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("settings", "peer_count", "peer_ratio"),
+    [
+        # Two peers share the reads of the lost replicas.
+        ((), 2, 1 + 1 / 2),
+        # A read of a lost piece needs four of the five others.
+        (("pangu.redundancy=rs-4-2", "pangu.placement.scatter_width=5"), 5, 1 + 4 / 5),
+    ],
+)
+def test_reads_of_a_lost_server_go_to_its_copyset_and_then_to_its_substitute(
+    settings, peer_count, peer_ratio, monkeypatch
+):
+    after_loss, *during_repair, after_repair = _follow_server_loads(monkeypatch, READS, *settings)
+    assert after_loss == pytest.approx([0] + [1] * (23 - peer_count) + [peer_ratio] * peer_count, abs=0.03)
+    assert after_repair == pytest.approx([0] + [1] * 22 + [2], abs=0.1)
+    # Halfway, the substitute has half of the data, and the peers have half of the further reads left.
+    halfway = min(during_repair, key=lambda ratios: abs(ratios[-1 - peer_count] - (1 + peer_ratio) / 2))
+    assert halfway[-1 - peer_count :] == pytest.approx([(1 + peer_ratio) / 2] * peer_count + [1.5], abs=0.1)
+
+
+@pytest.mark.slow
+def test_writes_to_a_lost_server_go_to_its_substitute_at_once(monkeypatch):
+    after_loss, *_ = _follow_server_loads(monkeypatch, WRITES)
+    assert after_loss == pytest.approx([0] + [1] * 22 + [2], abs=0.01)

@@ -2,12 +2,14 @@
 
 The load of a link is the *pace* of all requests, which is their work on all links in a unit of time, multiplied by the
 link's part of that work. The pace is known after a few requests, so it follows a closed load at once. The parts start
-from the spread of the data, and each is learned as fast as requests reach its kind of link.
+from the spread of the data, and each is learned as fast as requests reach its kind of link. A sample of the requests may
+reach each disk only a few times in a repair. So when servers fail or data moves, the parts shift as the data predicts.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import numpy as np
@@ -17,7 +19,7 @@ from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import sum_sequentially
-from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
+from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, compute_interrupted_ratio
 from feitian_sim.pangu.batched.copies.state import DOWN, HEAD, NO_LINK, READ, UP, WRITE, ClientLoad
@@ -27,6 +29,8 @@ from feitian_sim.pangu.config.cell import PanguConfig
 _MEMORY = 200
 #: The expected load, or the load before a change, counts as this many requests. The pace follows as many.
 _PRIOR = 20
+#: The parts follow the copies in steps, each of which changes a disk's load by about this share of its time.
+_STEP_BUSY_RATIO = 0.02
 #: The rows of a window's work, by link: the busy time; the part of it in a disk's queue; all accesses; the small ones.
 #: The last is the part of the queue's time on a solid-state disk that is for the other direction than the link's.
 BUSY_NS, QUEUE_NS, ACCESSES, SMALL_ACCESSES, OPPOSITE_NS = WORK_ROWS = range(5)
@@ -51,6 +55,11 @@ class Demand:
     #: The weight of its traffic class.
     weight: float
 
+    @property
+    def is_read(self) -> bool:
+        """Whether the requests are reads."""
+        return not self.received_bytes
+
 
 def _sum_in_order(values: Floats) -> float:
     """Return a sum that has the same bits on every processor."""
@@ -58,9 +67,10 @@ def _sum_in_order(values: Floats) -> float:
 
 
 class MeanLoad:
-    """The mean load of clients on the links of ``cell``."""
+    """The mean load of clients on the links of ``cell``. With ``follows_copies``, reads go where copies put the data."""
 
-    def __init__(self, datacenter: DataCenter, cell: BatchedCell, pangu: PanguConfig) -> None:
+    def __init__(self, datacenter: DataCenter, cell: BatchedCell, pangu: PanguConfig, *, follows_copies: bool) -> None:
+        self._sim = datacenter.sim
         self._cell = cell
         self._network = datacenter.network
         self._copy_weight = pangu.repair.weight
@@ -80,9 +90,9 @@ class MeanLoad:
         )
         self._byte_ns = np.array([8e9 / config.read_bandwidth for config in configs])
         self._server_of = cell.table.arrays.server_of[:-1]
-        self._disk_counts = np.bincount(self._server_of, minlength=cell.view.count)
+        disk_counts = np.bincount(self._server_of, minlength=cell.view.count)
         # Disks are of one kind if they have the same capacity, and their servers as many disks.
-        traits = np.column_stack([[config.capacity for config in configs], self._disk_counts[self._server_of]])
+        traits = np.column_stack([[config.capacity for config in configs], disk_counts[self._server_of]])
         self._disk_kinds: Ints = np.unique(traits, axis=0, return_inverse=True)[1].ravel()
         clients = ClientLoad.allocate(count)
         # By link: the time of a piece of a bulk transfer; 0 in the network.
@@ -125,14 +135,26 @@ class MeanLoad:
         self._flow_share = 1.0
         # Whether windows have passed since the shares of the copies were last set.
         self._is_stale = False
+        # The present loads, and their work in a nanosecond as the data last predicted it.
+        self._demands: Sequence[Demand] = ()
+        self._expected_work = np.zeros_like(self._work)
+        # The data on each disk at that time, and the change of one disk's data that calls for a new prediction.
+        self._expected_bytes = cell.table.arrays.used_bytes[:-1].copy()
+        self._step_bytes = math.inf
+        # The bytes that all copies had written when the disks' data was last compared with that.
+        self._checked_bytes = 0
         cell.scheduler.before_run.append(self._prepare_copies)
+        if follows_copies:
+            cell.scheduler.after_run.append(self._watch_data)
 
     def expect(self, active: Sequence[Demand], senders: Numbers | None = None) -> float:
         """Restart from loads that follow the data on the servers in service; return the disks' mean utilisation.
 
         ``senders``: if primaries send all data, the server of each of their equally large groups.
         """
-        work = self._spread_by_data(active, senders)
+        self._demands = active
+        self._predict_work()
+        work = self._expected_work if senders is None else self._spread_by_data(senders)
         rate = sum_sequentially(demand.rate for demand in active)
         self._span_ns = _PRIOR * SECOND / rate if rate else 1.0
         self._pace_memory_ns = self._span_ns
@@ -151,7 +173,7 @@ class MeanLoad:
             clients["flow_bytes"] = _sum_in_order(shares * [demand.piece_bytes for demand in active])
             clients["seek_streams"] = _sum_in_order(shares * streams)
         self._cell.scheduler.set_available(self._update_shares())
-        return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
+        return _sum_in_order(work[BUSY_NS, self.heads]) / max(1, int(self._mask_in_service().sum()))
 
     def estimate_disk_ratios(self, demands: Sequence[Demand]) -> tuple[float, float]:
         """Return the shares of their time that the disks in service spend on the seeks of loads, and on their bytes."""
@@ -171,60 +193,134 @@ class MeanLoad:
         seeks_ns = (demand.accesses - demand.syncs) * self._seek_ns + demand.syncs * self._sync_ns
         return seeks_ns, demand.size_bytes * self._byte_ns
 
-    def _weigh_disks(self) -> Floats:
-        """Return the mean data on each disk's kind, relative to the mean of all disks in service."""
-        is_alive = self._cell.view.alive[self._server_of]
-        kind_bytes = np.bincount(self._disk_kinds, self._cell.table.arrays.used_bytes[:-1] * is_alive)
-        kind_disks = np.bincount(self._disk_kinds, is_alive)
-        weights = np.ones(len(kind_disks))
-        if kind_bytes.any():
-            mean_bytes = sum_sequentially(kind_bytes.tolist()) / int(is_alive.sum())
-            in_service = kind_disks > 0
-            weights[in_service] = kind_bytes[in_service] / kind_disks[in_service] / mean_bytes
-        return weights[self._disk_kinds]
+    def _mask_in_service(self) -> Mask:
+        is_in_service: Mask = self._cell.view.alive[self._server_of] & (self._cell.scheduler.copies.room_bytes > 0)
+        return is_in_service
 
-    def _spread_by_data(self, active: Sequence[Demand], senders: Numbers | None) -> Floats:
+    def _divide_writes(self) -> Floats:
+        """Return each disk's share of the writes, by the copysets, or else by the mean data on disks of its kind."""
+        is_in_service = self._mask_in_service()
+        weights = is_in_service.astype(np.float64)
+        server_shares = self._cell.ingest.compute_copyset_shares()
+        kind_bytes = np.bincount(self._disk_kinds, self._cell.table.arrays.used_bytes[:-1] * is_in_service)
+        if server_shares is not None:
+            weights *= (server_shares / np.maximum(self._cell.view.disks, 1))[self._server_of]
+        elif kind_bytes.any():
+            kind_disks = np.bincount(self._disk_kinds, is_in_service)
+            weights *= (kind_bytes / np.maximum(kind_disks, 1.0))[self._disk_kinds]
+        return weights / (_sum_in_order(weights) or 1.0)
+
+    def _divide_reads(self) -> tuple[Floats, Floats]:
+        """Return each disk's share of the reads: of its own pieces, and of the unreadable pieces of its groups."""
+        table = self._cell.table
+        own_bytes = table.arrays.used_bytes[:-1] * self._mask_in_service()
+        taken_bytes = table.spread_unreadable_bytes()
+        total_bytes = _sum_in_order(own_bytes + taken_bytes)
+        if not total_bytes:
+            return self._divide_writes(), taken_bytes
+        return own_bytes / total_bytes, taken_bytes / total_bytes
+
+    def _divide_demands(self) -> Iterator[tuple[Demand, Floats]]:
+        """Yield each load with every disk's share of its work. The shares of degraded reads add up to more than 1."""
+        writes = [demand for demand in self._demands if not demand.is_read]
+        if writes:
+            write_shares = self._divide_writes()
+            for demand in writes:
+                yield demand, write_shares
+        reads = [demand for demand in self._demands if demand.is_read]
+        if reads:
+            own_shares, taken_shares = self._divide_reads()
+            for demand in reads:
+                # Decoding needs several pieces for one, unless the request reads the whole stripe anyway.
+                amplification = max(1.0, self._cell.table.scheme.repair_read_count / demand.accesses)
+                yield demand, own_shares + amplification * taken_shares
+
+    def _spread_by_data(self, senders: Numbers | None = None) -> Floats:
         """Return the work of the loads in a nanosecond, [WORK_ROWS, links]."""
         view = self._cell.view
         copies = self._cell.scheduler.copies
         capacity = self._network.links.capacity
-        disks = view.disks * view.alive
-        disk_weights = self._weigh_disks()
-        server_weights = disks * np.bincount(self._server_of, disk_weights, view.count) / self._disk_counts.clip(1)
-        sender_weights = server_weights
-        if senders is not None:
-            sender_weights = np.bincount(senders, minlength=view.count) * (int(disks.sum()) / max(1, len(senders)))
         work = np.zeros_like(self._work)
         on_disks = np.zeros((len(WORK_ROWS), len(self.heads)))
         write_queue_ns = np.zeros(len(self.heads))
         bytes_per_s = np.zeros(len(capacity))
-        for demand in active:
-            rate = demand.rate / max(1, int(disks.sum()))
+        for demand, disk_shares in self._divide_demands():
+            rates_per_ns = demand.rate / SECOND * disk_shares
             seeks_ns, transfer_ns = self._time_request(demand)
-            on_disks[BUSY_NS] += rate * (seeks_ns + transfer_ns)
-            queue_ns = rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
+            on_disks[BUSY_NS] += rates_per_ns * (seeks_ns + transfer_ns)
+            queue_ns = rates_per_ns * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
             on_disks[QUEUE_NS] += queue_ns
-            write_queue_ns += queue_ns * (demand.received_bytes > 0)
-            on_disks[ACCESSES] += rate * demand.accesses
-            on_disks[SMALL_ACCESSES] += rate * demand.small
+            if not demand.is_read:
+                write_queue_ns += queue_ns
+            on_disks[ACCESSES] += rates_per_ns * demand.accesses
+            on_disks[SMALL_ACCESSES] += rates_per_ns * demand.small
+            server_shares = np.bincount(self._server_of, disk_shares, view.count).astype(np.float64)
+            sender_shares = server_shares
+            if senders is not None:
+                sender_shares = np.bincount(senders, minlength=view.count) / max(1, len(senders))
             for direction, size_bytes in ((UP, demand.sent_bytes), (DOWN, demand.received_bytes)):
-                weights = sender_weights if direction == UP else server_weights
-                bytes_per_s[copies.nic_links[:, direction]] += rate * size_bytes * weights
+                by_server = demand.rate * size_bytes * (sender_shares if direction == UP else server_shares)
+                bytes_per_s[copies.nic_links[:, direction]] += by_server
                 uplinks = copies.rack_links[..., direction]
-                by_rack = rate * size_bytes * np.bincount(view.rack, weights, len(uplinks))
+                by_rack = np.bincount(view.rack, by_server, len(uplinks))
                 bytes_per_s[uplinks] += by_rack[:, np.newaxis] / uplinks.shape[1]
         np.divide(bytes_per_s, capacity, out=work[BUSY_NS], where=capacity > 0)
         for links in (self.heads, self._writes):
-            work[:, links] = on_disks * disk_weights / SECOND
-        ssd_weights = disk_weights * (self.heads != self._writes) / SECOND
-        work[OPPOSITE_NS, self.heads] = write_queue_ns * ssd_weights
-        work[OPPOSITE_NS, self._writes] = (on_disks[QUEUE_NS] - write_queue_ns) * ssd_weights
+            work[:, links] = on_disks
+        is_ssd = self.heads != self._writes
+        work[OPPOSITE_NS, self.heads] = write_queue_ns * is_ssd
+        work[OPPOSITE_NS, self._writes] = (on_disks[QUEUE_NS] - write_queue_ns) * is_ssd
         return work
 
+    def _predict_work(self) -> None:
+        """Set the work that the present data predicts, and how far the data may move before the next prediction."""
+        self._expected_work = self._spread_by_data()
+        self._expected_bytes = self._cell.table.arrays.used_bytes[:-1].copy()
+        seek_ratio, transfer_ratio = self.estimate_disk_ratios([demand for demand in self._demands if demand.is_read])
+        read_ratio = seek_ratio + transfer_ratio
+        mean_bytes = int(self._expected_bytes.sum()) / len(self._expected_bytes)
+        self._step_bytes = mean_bytes * _STEP_BUSY_RATIO / read_ratio if read_ratio and mean_bytes else math.inf
+
+    def _follow_data(self) -> None:
+        """Shift the estimate by as much as the prediction has changed. What requests have shown besides that is kept."""
+        if not self._demands:
+            return
+        old_work = self._expected_work
+        self._predict_work()
+        new_work = self._expected_work
+        old_total_ns = _sum_in_order(old_work[BUSY_NS, self._paced_links])
+        new_total_ns = _sum_in_order(new_work[BUSY_NS, self._paced_links])
+        if not old_total_ns or not new_total_ns:
+            self.expect(self._demands)
+            return
+        if np.array_equal(old_work, new_work):
+            return
+        old_parts = old_work / old_total_ns
+        new_parts = new_work / new_total_ns
+        has_lost_work = new_parts[BUSY_NS] < old_parts[BUSY_NS]
+        kept_ratios = np.divide(
+            new_parts[BUSY_NS], old_parts[BUSY_NS], out=np.ones(len(has_lost_work)), where=has_lost_work
+        )
+        self._work *= kept_ratios
+        self._work += np.maximum(new_parts - old_parts, 0.0) * self._total_ns
+        self._paced_ns *= new_total_ns / old_total_ns
+        self._cell.scheduler.set_available(self._update_shares())
+
+    def _watch_data(self) -> None:
+        scheduler = self._cell.scheduler
+        written_bytes = sum(lane.written_bytes for lane in scheduler.lanes)
+        if written_bytes - self._checked_bytes < self._step_bytes:
+            return
+        self._checked_bytes = written_bytes
+        if np.abs(self._cell.table.arrays.used_bytes[:-1] - self._expected_bytes).max() >= self._step_bytes:
+            # The copies have run ahead of the simulation.
+            self._sim.call_at(scheduler.clock_ns, self._follow_data)
+
     def note_change(self) -> None:
-        """Keep the present estimate only as a prior, since the cluster has changed."""
+        """Shift the present estimate with the data, and keep it only as a prior, since the cluster has changed."""
         self._catch_up()
         self._decay(_PRIOR / np.maximum(self._requests / self._peers, _PRIOR))
+        self._follow_data()
 
     def _decay(self, kept_ratios: Floats) -> None:
         self._work *= kept_ratios

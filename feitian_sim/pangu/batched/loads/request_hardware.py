@@ -160,7 +160,7 @@ class RequestHardware:
         self._cell = cell
         self._config = config
         self._keepalive_ns = kuafu.keepalive
-        self.mean = MeanLoad(datacenter, cell, config)
+        self.mean = MeanLoad(datacenter, cell, config, follows_copies=True)
         cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = allocate_traffic(datacenter, cell, config, kuafu, loads)
         links = datacenter.network.links

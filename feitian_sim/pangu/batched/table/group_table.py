@@ -16,7 +16,7 @@ import numpy as np
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.jit.compiled import compiled
-from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, sort_distinct
+from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers, sort_distinct
 from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.pieces import group_width, round_to_units
 from feitian_sim.pangu.batched.table.state import (
@@ -397,6 +397,16 @@ class GroupTable:
         self._hit = [groups]
         self._hit_count = len(groups)
         return groups
+
+    def spread_unreadable_bytes(self) -> Floats:
+        """Divide the bytes of each group's unreadable pieces evenly among its readable ones; return the sums by disk."""
+        groups = sort_distinct(self._find_degraded(), *map(self.on_server, self._find_down_holders()))
+        disks = self.arrays.disks[groups]
+        is_readable = self.arrays.disk_states[disks] == READABLE
+        unreadable_bytes = (self.measure_pieces(groups) * ~is_readable).sum(axis=1) * self.get_weights(groups)
+        piece_bytes = unreadable_bytes / np.maximum(is_readable.sum(axis=1), 1)
+        by_disk = np.bincount(disks.ravel(), (piece_bytes[:, np.newaxis] * is_readable).ravel(), len(self.arrays.held))
+        return by_disk[:-1].astype(np.float64)
 
     def review(self, silent: Sequence[int], returned: Sequence[int]) -> None:
         """Update which chunks or stripes are unavailable after servers stopped responding or came back."""

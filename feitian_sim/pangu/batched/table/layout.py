@@ -195,6 +195,15 @@ def _deal_in_turn(policy: PlacementPolicy, view: ClusterView, sizes: Ints, first
     return disks if (view.used_bytes + added <= view.capacity_bytes).all() else None
 
 
+def find_copyset_policy(policy: PlacementPolicy) -> FixedGroupsPlacement | None:
+    """Return ``policy``, or the one inside its spread rule, if built-in code places its new chunks on copysets."""
+    if policy.rule is not None and isinstance(policy, PlacementWrapper):
+        policy = policy.inner
+    if isinstance(policy, FixedGroupsPlacement) and policy.overridden.isdisjoint(_PLACING_METHODS):
+        return policy
+    return None
+
+
 def _deal_to_copysets(
     policy: PlacementPolicy, view: ClusterView, sizes: Ints, weight: int, stream: Stream
 ) -> Numbers | None:
@@ -203,23 +212,22 @@ def _deal_to_copysets(
     One in ``weight`` rows is drawn at random, which scatters the shares as much as chance scatters those of real chunks.
     """
     rule = policy.rule
-    if rule is not None and isinstance(policy, PlacementWrapper):
-        policy = policy.inner
-    if not isinstance(policy, FixedGroupsPlacement) or not policy.overridden.isdisjoint(_PLACING_METHODS):
+    copyset_policy = find_copyset_policy(policy)
+    if copyset_policy is None:
         return None
-    sets, shares = policy.list_shares(view)
+    sets, shares = copyset_policy.list_shares(view)
     if not len(sets) or len(sizes) < ROWS_PER_GROUP * len(sets):
         return None
     if rule is not None and not rule.holds(view, sets).all():
         return None
     is_drawn = np.arange(len(sizes)) % weight == 0
     servers = np.empty((len(sizes), sets.shape[1]), dtype=np.int32)
-    servers[is_drawn] = policy.draw_sets(view, view.alive, int(is_drawn.sum()), stream)
+    servers[is_drawn] = copyset_policy.draw_sets(view, view.alive, int(is_drawn.sum()), stream)
     servers[~is_drawn] = deal_to_groups(sets.astype(np.int32), shares, sizes[~is_drawn])
     added = np.bincount(servers.ravel(), np.repeat(sizes, servers.shape[1]), view.count)
     if (view.used_bytes + added > view.capacity_bytes).any():
         return None
-    return policy.shuffle_members(servers.astype(np.int64), stream).astype(np.int32)
+    return copyset_policy.shuffle_members(servers.astype(np.int64), stream).astype(np.int32)
 
 
 def _place(

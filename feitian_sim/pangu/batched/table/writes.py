@@ -13,6 +13,7 @@ from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
+from feitian_sim.pangu.batched.table.layout import find_copyset_policy
 from feitian_sim.pangu.batched.table.pieces import compute_piece_bytes, get_data_count, holds_piece, round_to_units
 from feitian_sim.pangu.batched.table.row_noise import RowNoise
 from feitian_sim.pangu.batched.table.state import DEAD, Table
@@ -177,6 +178,17 @@ class Ingest:
         except PlacementImpossible:
             return np.zeros(len(silent))
         return np.bincount(drawn.ravel(), minlength=view.count)[silent] / _SAMPLE
+
+    def compute_copyset_shares(self) -> Floats | None:
+        """Return the share of new chunks that each server gets as a member of copysets; None if no copysets take them."""
+        policy = find_copyset_policy(self._policy)
+        if policy is None:
+            return None
+        self._scheduler.refresh_view()
+        sets, shares = policy.list_shares(self._view)
+        if not len(sets):
+            return None
+        return np.bincount(sets.ravel(), np.repeat(shares, sets.shape[1]), self._view.count).astype(np.float64)
 
     def _list_widths(self, view: ClusterView, size_bytes: int) -> range:
         """Return the numbers of pieces to try for a new group, in descending order."""
