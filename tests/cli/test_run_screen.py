@@ -72,6 +72,19 @@ def _build_two_failovers() -> Answer:
     )
 
 
+@pytest.mark.parametrize(
+    ("times_s", "rows"),
+    [
+        ([100, 900, 901, 902], [("100 s", "dead"), ("900 s", "dead, 3 times")]),
+        (range(10, 1200, 100), [("10 s", "dead, 12 times, the last at 18.5 min")]),
+    ],
+)
+def test_a_row_of_the_timeline_hides_no_later_detection(times_s, rows) -> None:
+    periods = [Period(system="pangu", state="dead", effect=Effect.DETECTION, start_s=at, end_s=at) for at in times_s]
+    table = tabulate_timeline(Answer(timeline=Timeline(periods=tuple(periods)), duration_s=2000.0))
+    assert [(row.cells[0], row.cells[3]) for row in table.rows] == rows
+
+
 def test_two_failovers_are_two_rows_without_answers() -> None:
     answer = _build_two_failovers()
     assert Answer.from_document(answer.dump()) == answer
@@ -165,7 +178,7 @@ def test_hundreds_of_faults_are_counted(tmp_path: Path) -> None:
     count = len(results.facts("faults.started"))
     lines = _read_lines(results)
     assert count > 200
-    assert any(line.endswith(f"Fault machine-crash, {count} times, longest 10 ms") for line in lines)
+    assert any(f"Fault machine-crash, {count} times, longest 10 ms, the last at" in line for line in lines)
     assert sum(line.startswith("web ") for line in lines) == 1
     assert len(results.segments) >= 2 * count - 1
     assert len(json.dumps(results.document["answer"])) < 5000

@@ -16,6 +16,8 @@ from feitian_sim.report.model import Priority, Row, Table
 
 #: More events of one kind share a row.
 _MAX_ROWS_OF_A_KIND = 10
+#: Detections share a row if they follow the first by at most this time, as those of machines that fail together do.
+_BURST_S = 60
 _SOURCES = MappingProxyType(
     {Effect.FAULT: "Fault", Effect.OPERATION: "Operation", Effect.ROLLOUT: "Operation", Effect.CROWD: "Workload"}
 )
@@ -88,7 +90,7 @@ def _list_triggers(answer: Answer) -> Iterator[_Event]:
             _create_event(answer, trigger.start_s, trigger.end_s, source=_SOURCES[trigger.effect], text=trigger.text)
             for trigger in triggers
         ]
-        yield from [_combine(events, kind)] if len(events) > _MAX_ROWS_OF_A_KIND else events
+        yield from _limit_rows([[event] for event in events], kind)
 
 
 def _list_periods(answer: Answer) -> Iterator[_Event]:
@@ -98,8 +100,29 @@ def _list_periods(answer: Answer) -> Iterator[_Event]:
     for (system, state), periods in by_state.items():
         source = get_system_name(system)
         events = [_create_event(answer, period.start_s, period.end_s, source=source, text=state) for period in periods]
-        max_rows = 1 if periods[0].effect is Effect.DETECTION else _MAX_ROWS_OF_A_KIND
-        yield from [_combine(events, state)] if len(events) > max_rows else events
+        is_detection = periods[0].effect is Effect.DETECTION
+        yield from _limit_rows(_split_into_bursts(events) if is_detection else [[event] for event in events], state)
+
+
+def _split_into_bursts(events: Sequence[_Event]) -> list[list[_Event]]:
+    bursts: list[list[_Event]] = []
+    for event in sorted(events, key=attrgetter("start_s")):
+        if not bursts or event.start_s - bursts[-1][0].start_s > _BURST_S:
+            bursts.append([])
+        bursts[-1].append(event)
+    return bursts
+
+
+def _limit_rows(groups: Sequence[Sequence[_Event]], kind: str) -> list[_Event]:
+    """Return one event for each group of events of one kind. Too many share one, which says when the last started."""
+    if len(groups) <= _MAX_ROWS_OF_A_KIND:
+        return [_combine(group, kind) if len(group) > 1 else group[0] for group in groups]
+    events = [event for group in groups for event in group]
+    combined = _combine(events, kind)
+    last_start_s = max(event.start_s for event in events)
+    if last_start_s == combined.start_s:
+        return [combined]
+    return [replace(combined, text=f"{combined.text}, the last at {format_seconds(last_start_s)}")]
 
 
 def _list_decisions(answer: Answer) -> Iterator[_Event]:

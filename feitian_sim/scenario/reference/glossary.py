@@ -215,9 +215,12 @@ def _explain_facts(what: type[Fact]) -> Explanation:
     """Explain a fact table: the meaning of a row, and the table's columns."""
     hints = get_type_hints(what)
     columns = [("time_s", "s; when it happened, since the start of the run")]
+    description = format_text(what.__doc__)
     for field in what.field_names:
         if field.endswith("_ns"):
-            columns.append((f"{field[:-3]}_s", "s"))
+            column = f"{field[:-3]}_s"
+            columns.append((column, "s"))
+            description = description.replace(field, column)
         else:
             unit = next((unit for ending, unit in _UNITS.items() if field.endswith(ending)), "")
             columns.append((field, unit or _COLUMNS.get(hints[field], "text")))
@@ -228,6 +231,6 @@ def _explain_facts(what: type[Fact]) -> Explanation:
         "",
         "",
         "",
-        format_text(what.__doc__),
+        description,
         tuple(columns),
     )

@@ -52,6 +52,13 @@ def test_every_fact_policy_fault_load_and_metric_is_explained_as_text() -> None:
     assert [found.key for found in explanations if not found.description or PYTHON.search(str(found))] == []
 
 
+def test_the_description_of_a_fact_names_its_columns_as_the_table_has_them() -> None:
+    (found,) = list_meanings("pangu.at_risk")
+    assert "since_s" in dict(found.inside)
+    assert "since_s" in found.description
+    assert "since_ns" not in found.description
+
+
 def test_every_fact_that_a_run_can_emit_is_known() -> None:
     from feitian_sim.scenario.platform import wiring
 
