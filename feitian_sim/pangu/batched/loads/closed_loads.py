@@ -86,7 +86,9 @@ class ClosedLoad(RequestSource):
         if getattr(self.config, "over", "") != "dataset":
             # Files are stored and chosen when their requests are drawn, so few of those may be left over.
             surplus = load.started - self.rate * (now_ns - self._window_start_ns) / SECOND
-            count = min(BLOCK, 1 + int(max(0.75 * self.rate * ahead_ns / SECOND, surplus / 8)))
+            # A window is short, and each further draw costs more than its requests. What it leaves starts the next one.
+            drawn_ratio = 1.0 if traffic.progress.weight > 1 else 0.75
+            count = min(BLOCK, 1 + int(max(drawn_ratio * self.rate * ahead_ns / SECOND, surplus / 8)))
         rows = self._draw(
             self._number, np.full(min(count, load.allowed - load.started), now_ns + traffic.progress.skipped_ns)
         )
