@@ -102,7 +102,7 @@ validation:
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
       known_gap:
-        simulated: "0.02061h"
+        simulated: "0.02277h"
         reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=200, b_MBps=125.0, chunks=10000)"
       class: analytic
