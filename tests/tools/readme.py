@@ -24,7 +24,7 @@ _TOUR = REPOSITORY / "scenarios" / "tour.yaml"
 #: The README shows the start of each screen, up to the first paragraph that starts with one of these.
 _FIRST_OMITTED = ("Phases of", "Report ")
 #: The table of designs is printed wider than on any terminal, so that no label wraps.
-_TABLE_WIDTH = 170
+_TABLE_WIDTH = 180
 _WIDE_PROGRAM = f"""
 from feitian_sim.cli.main import main
 from feitian_sim.report.formats import terminal
