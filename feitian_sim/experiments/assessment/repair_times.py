@@ -2,8 +2,9 @@
 
 Each loss is first simulated beside the mean of the loads, which is cheap and gives its outcome. That mean knows neither
 hot files, nor how much a closed load slows down during the repair. So each repair is simulated again beside requests, as
-in a run. The longest repair comes first. The others keep their proportion to it if only chance distinguishes the units,
-or if reads have changed its time no more than their mean has.
+in a run. The longest repair comes first. The others keep their proportion to it if reads have changed its time no more
+than their mean has, or if only chance distinguishes the units. But chance does not repeat itself beside requests, so among
+equal units the one that stands for most is timed as well.
 
 If requests pile up beside the repair, its time depends on the length of their windows. As in a run, the sample is then
 refined once, and the time is withheld if that does not suffice.
@@ -57,9 +58,13 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
         return tuple(losses.values())
     longest = max(repaired, key=lambda name: repaired[name].at_risk_s)
     longest_timing = _time_with_refinement(design, repaired[longest], longest)
-    is_slowed_alike = design.losses.is_symmetric or _confirms_mean_load(design, repaired[longest], longest_timing)
+    timed_names = list(repaired)
+    if _confirms_mean_load(design, repaired[longest], longest_timing):
+        timed_names = []
+    elif design.losses.is_symmetric:
+        timed_names = [max(repaired, key=lambda name: weights[name])]
     for name, loss in repaired.items():
-        if name == longest or is_slowed_alike:
+        if name == longest or name not in timed_names:
             losses[name] = _apply_timing(loss, longest_timing, timed_loss=repaired[longest])
         else:
             losses[name] = _apply_timing(loss, _time_with_refinement(design, loss, name), timed_loss=loss)

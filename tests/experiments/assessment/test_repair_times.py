@@ -59,3 +59,15 @@ def test_a_few_requests_on_each_disk_time_a_repair_as_many_do(settings: str, rac
     (loss,) = time_losses(Design(loaded), "rack", {rack: 1.0})
     run = observe(loaded, 0, ["pangu.request_budget=1000000"])
     assert loss.at_risk_s == pytest.approx(run.record.metrics["pangu.time_at_risk_s"], rel=0.15)
+
+
+@pytest.mark.slow
+def test_an_unlucky_repair_does_not_shorten_that_of_the_unit_that_stands_for_the_others(tmp_path: Path) -> None:
+    """With all requests, twelve disks take 146 to 182 s. Beside the mean load, another one happens to take 241 s."""
+    path = tmp_path / "many-disks.yaml"
+    path.write_text(MANY_DISKS)
+    design = Design(load(path, ["pangu.placement=rack-spread", "cluster.clients.machines=16"]))
+    weights = design.losses.choose_for_times("disk")
+    losses = time_losses(design, "disk", weights)
+    mean_s = sum(loss.weight * loss.at_risk_s for loss in losses) / sum(weights.values())
+    assert mean_s == pytest.approx(165, rel=0.15)
