@@ -3,8 +3,8 @@
 Each loss is first simulated beside the mean of the loads, which is cheap and gives its outcome. That mean knows neither
 hot files, nor how much a closed load slows down during the repair. So each repair is simulated again beside requests, as
 in a run. The longest repair comes first. The others keep their proportion to it if reads have changed its time no more
-than their mean has, or if only chance distinguishes the units. But chance does not repeat itself beside requests, so among
-equal units the one that stands for most is timed as well.
+than their mean has, or if only chance distinguishes the units. But chance does not repeat itself beside requests, so
+among equal units the one that stands for most is timed as well.
 
 If requests pile up beside the repair, its time depends on the length of their windows. As in a run, the sample is then
 refined once, and the time is withheld if that does not suffice.
