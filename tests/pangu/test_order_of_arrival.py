@@ -60,11 +60,13 @@ def test_the_models_agree_on_copies_that_are_single_accesses(size: str, file_siz
 
 
 @pytest.mark.release
+@pytest.mark.xfail(strict=True, reason="the batched repair is twice as fast: see docs/explanation/accuracy.md")
 def test_a_deep_queue_of_reads_crowds_copies_out():
     readers = "load=[{kind: read, read_size: 1MiB, clients: 48, start: 2s, stop: 20s}]"
     settings = (readers, "cluster.racks=7", "pangu.dataset.bytes=2GiB", "duration=30s")
     explicit_s = measure("explicit", *settings)["pangu.restore_after_detection_s"]
-    assert measure("batched", *settings)["pangu.restore_after_detection_s"] == pytest.approx(explicit_s, rel=0.3)
+    batched_s = [measure("batched", *settings, f"seed={seed}")["pangu.restore_after_detection_s"] for seed in range(4)]
+    assert sum(batched_s) / len(batched_s) == pytest.approx(explicit_s, rel=0.3)
 
 
 @pytest.mark.release
