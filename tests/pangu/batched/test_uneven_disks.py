@@ -34,7 +34,11 @@ def test_the_first_estimate_of_a_disks_load_follows_its_data(placement, reads_pe
         return offered_ratio
 
     monkeypatch.setattr(MeanLoad, "expect", record)
-    build(load_text(MIXED, overrides=[f"pangu.placement={placement}"])).run()
+    platform = build(load_text(MIXED, overrides=[f"pangu.placement={placement}"]))
+    platform.run()
+    assert platform.batched is not None
+    used_bytes = platform.batched.layout.table.arrays.used_bytes[:-1]
+    assert estimates[0] / estimates[0].sum() == pytest.approx(used_bytes / used_bytes.sum(), rel=0.001)
     # A read takes one seek of 12.7 ms. Chance scatters the few chunks among the four disks of each size.
     assert estimates[0].reshape(2, 4).mean(axis=1) / 0.0127 == pytest.approx(reads_per_s, rel=0.1)
 
