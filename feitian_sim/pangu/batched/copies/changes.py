@@ -18,6 +18,7 @@ from feitian_sim.pangu.batched.copies.slots import (
 )
 from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, WRITING, Copies, Copy, Lane
 from feitian_sim.pangu.batched.copies.transfers import (
+    draw_deviation,
     estimate_next_event_ns,
     get_first_leg,
     get_link_time_ns,
@@ -214,11 +215,21 @@ def measure_running(copies: Copies, totals: Rows[Lane]) -> None:
 
 @compiled(lambda _, copies, *__: 60 * copies.progress.running_count)
 def measure_arrived(table: Table, copies: Copies, arrived_bytes: Floats) -> None:
-    """Add what the running weighted rows have written so far to the ``arrived_bytes`` of their target servers."""
+    """Add the bytes of running copies that already count for placement to the ``arrived_bytes`` of their targets.
+
+    A weighted row counts as far as it has come. A single copy counts in full from a random point of its transfer, as
+    the explicit master learns of it from a heartbeat. Its end would not do: copies run at their mean speed, so those that
+    start together stay in lockstep, and all servers would gain their chunks at the same time.
+    """
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
-        if copy.weight > 1 and copy.phase != FAILING:
-            arrived_bytes[table.server_of[copy.target_disk]] += _measure_done_ratio(copies, copy) * copy.written_bytes
+        if copy.phase == FAILING:
+            continue
+        arrived_ratio = _measure_done_ratio(copies, copy)
+        if copy.weight == 1:
+            reported_ratio = (1 + draw_deviation(copies.settings.dispatch_key + 2, copy.group, copy.piece)) / 2
+            arrived_ratio = 1.0 if arrived_ratio > reported_ratio else 0.0
+        arrived_bytes[table.server_of[copy.target_disk]] += arrived_ratio * copy.written_bytes
 
 
 def _fail_repair(table: Table, copies: Copies, copy: Copy, has_timed_out: bool) -> None:

@@ -133,7 +133,7 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, link_
     seek_bytes = link.positioning_bytes * (1 + leg.commit_seeks)
     if copy.phase == WRITING:
         # With equal seeks, rebuilds that start together would all read, and then all write, for the whole repair.
-        deviation = _draw_deviation(copies.settings.dispatch_key + 1, copy.group, copy.piece)
+        deviation = draw_deviation(copies.settings.dispatch_key + 1, copy.group, copy.piece)
         seek_bytes += int(link.positioning_bytes * link.positioning_spread * deviation)
     leg.work_bytes = copy.rounds * max(1, size_bytes + seek_bytes)
     leg.seek_ratio = seek_bytes / max(1, size_bytes + seek_bytes)
@@ -434,7 +434,7 @@ def _add_backfill_calls(table: Table, copies: Copies, copy: Copy) -> None:
 
 
 @inlined
-def _draw_deviation(key: int, group: int, piece: int) -> float:
+def draw_deviation(key: int, group: int, piece: int) -> float:
     """Return a number in [-1, 1) that depends only on the arguments. The mixing follows MurmurHash3's finalizer."""
     value = (key + (group & _HASH_MASK) * 0x3C6EF35F + piece * 0x165667B1) & _HASH_MASK
     value = (value ^ (value >> 15)) * 0x05EBCA6B & _HASH_MASK
@@ -459,7 +459,7 @@ def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
     """Draw the dispatch costs of a copy's rounds. They vary, so that copies that start together leave lockstep."""
     settings = copies.settings
     deviation_ns = compute_dispatch_ns(copies, copy.written_bytes // copy.weight) * settings.dispatch_spread
-    deviation_ns *= _draw_deviation(settings.dispatch_key, copy.group, copy.piece)
+    deviation_ns *= draw_deviation(settings.dispatch_key, copy.group, copy.piece)
     copy.idle_ns = int(copy.dispatch_ns + deviation_ns) - settings.lead_ns
     if settings.is_dispatch_periodic:
         # The wait of a single round follows from its end.

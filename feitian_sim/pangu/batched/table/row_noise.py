@@ -41,11 +41,15 @@ class RowNoise:
         self._server_excess: Floats | None = None
 
     def estimate_bytes(self, is_working: Mask) -> tuple[Ints, Ints]:
-        """Return the excess of each server over those that are about as full, and of each disk within its server."""
+        """Return the excess of each server over those that are about as full, and of each disk within its server.
+
+        The bytes that running copies have brought are missing in the table, so they are a negative excess.
+        """
         servers = self._table.arrays.server_of[:-1]
         server_count = len(self._table.first_disk) - 1
+        arrived_bytes = self._scheduler.measure_arrived_bytes()
         if self._weight == 1 or not is_working.any():
-            return np.zeros(server_count, dtype=np.int64), np.zeros(len(servers), dtype=np.int64)
+            return -arrived_bytes.astype(np.int64), np.zeros(len(servers), dtype=np.int64)
         disk_bytes = (self._table.arrays.used_bytes[:-1] - self.written_bytes) * is_working
         disk_capacity_bytes = self._capacity_bytes * is_working
         server_bytes = np.bincount(servers, disk_bytes, server_count).astype(np.float64)
@@ -53,7 +57,6 @@ class RowNoise:
         fill_ratios = server_bytes / np.maximum(server_capacity_bytes, 1.0)
         max_disk_bytes = _DISK_DEVIATIONS * np.sqrt(np.maximum(disk_bytes, 0.0) * self._row_bytes)
         disk_excess = np.clip(disk_bytes - fill_ratios[servers] * disk_capacity_bytes, -max_disk_bytes, max_disk_bytes)
-        arrived_bytes = self._scheduler.measure_arrived_bytes()
         if self._server_excess is None or self._scheduler.has_choice_of_targets():
             self._server_excess = measure_unevenness(server_bytes + arrived_bytes, server_capacity_bytes, self._row_bytes)
         # Real chunks keep a part of each difference.
