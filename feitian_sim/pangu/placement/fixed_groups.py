@@ -246,6 +246,32 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         sets, weights = self._list_open(view)
         return sets, weights / math.fsum(weights)
 
+    def predict_gains(self, view: ClusterView, lost_bytes: Floats) -> Floats:
+        """Return the bytes that repairs bring to each server, if ``view`` shows the cluster after a loss.
+
+        ``lost_bytes``: what each server has lost, spread over its original copysets by their weights. Pieces that have
+        no place in a copyset are left out. The policy does not change.
+        """
+        repairing = self.model_copy(deep=True)
+        table = self._get_table()
+        sets = self.copysets
+        weights = table.weights[table.originals]
+        server_weights = np.bincount(sets.ravel(), np.repeat(weights, sets.shape[1]), view.count)
+        usable = view.usable()
+        gained_bytes = np.zeros(view.count)
+        for row in np.flatnonzero(lost_bytes[sets].any(axis=1)).tolist():
+            members = sets[row]
+            holders = members[lost_bytes[members] == 0].tolist()
+            for member in members[lost_bytes[members] > 0].tolist():
+                targets = repairing._weigh_targets(view, holders, usable) if holders else {}
+                if not targets:
+                    break
+                piece_bytes = lost_bytes[member] * weights[row] / server_weights[member]
+                for target, weight in targets.items():
+                    gained_bytes[target] += piece_bytes * weight / math.fsum(targets.values())
+                holders.append(max(targets, key=targets.__getitem__))
+        return gained_bytes
+
     def sort_by_tier(self, members: Ints) -> Ints:
         """Return the servers of a copyset, or of each row, in replica order: the first is the chunk's primary."""
         return members

@@ -14,7 +14,7 @@ import numpy as np
 from feitian_sim.kernel.portable_math import log
 from feitian_sim.pangu.batched.aftermath import Aftermath
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask
-from feitian_sim.pangu.batched.table.layout import Layout
+from feitian_sim.pangu.batched.table.layout import Layout, find_copyset_policy
 from feitian_sim.pangu.placement.cluster_map import compute_piece_shares, sum_by_disk
 
 #: Scatter counts as systematic if it exceeds the noise by this many standard errors.
@@ -36,6 +36,9 @@ class FillEstimator:
         self._cluster_map = None if group_map is None else group_map.cluster
         #: The pieces of all placement groups; 0 unless a map says where they go.
         self.mapped_pieces = 0 if group_map is None else group_map.disks.size
+        self._copysets = find_copyset_policy(layout.policy)
+        #: The pieces of all placement groups or copysets; 0 if :meth:`predict_gains` cannot say where they go.
+        self.predicted_pieces = self.mapped_pieces if self._copysets is None else self._copysets.copysets.size
         self._disk_groups = layout.policy.disk_groups(layout.view)
         self._is_listed = listed.initial_bytes is not None or (
             bool(layout.view.initial_bytes.any()) and not layout.policy.has_fixed_groups
@@ -67,9 +70,24 @@ class FillEstimator:
         return None if shares is None else shares * self.stored_bytes
 
     def predict_gains(self, is_lost: Mask) -> Floats:
-        """Return the bytes that each disk gains from all pools if the disks ``is_lost`` are out. It needs a map."""
-        assert self._cluster_map is not None
-        return self._cluster_map.compute_gains(is_lost) * self.stored_bytes
+        """Return the bytes that each disk gains from all pools if the disks ``is_lost`` are out.
+
+        It needs a map of placement groups, or copysets: see ``predicted_pieces``.
+        """
+        if self._cluster_map is not None:
+            return self._cluster_map.compute_gains(is_lost) * self.stored_bytes
+        view = self._layout.view.copy()
+        left_bytes = self.capacity_bytes * (self.is_present & ~is_lost)
+        view.capacity_bytes[:] = np.bincount(self._server_of, left_bytes, view.count)
+        view.alive &= view.capacity_bytes > 0
+        placed_bytes = np.bincount(self._server_of, self._layout.used_bytes, view.count)
+        lost_bytes = np.bincount(self._server_of, self._layout.used_bytes * is_lost, view.count)
+        view.used_bytes[:] = placed_bytes - lost_bytes
+        assert self._copysets is not None
+        gained_bytes = self._copysets.predict_gains(view, lost_bytes)
+        # A server fills its disks equally.
+        gains: Floats = (gained_bytes / np.maximum(view.capacity_bytes, 1))[self._server_of] * left_bytes
+        return gains
 
     def estimate_settled_bytes(self, is_working: Mask) -> Floats:
         """With a map, return the bytes once the backfill of the import has ended, and only these disks work."""
