@@ -19,8 +19,23 @@ import numpy as np
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask
 from feitian_sim.pangu.batched.table.row_noise import measure_unevenness
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.mixing import convert_to_uniforms, hash_pairs
 
-_GOLDEN_RATIO = (1 + math.sqrt(5)) / 2
+#: The most copies to one server that are followed apart. So many arrive almost as a Poisson process, as more would.
+_MAX_STREAMS = 8
+
+
+def _count_arrivals(servers: Ints, progress: Floats) -> Floats:
+    """Return the copies that have arrived on ``servers`` if each of their streams has made so much ``progress``.
+
+    ``progress``: in copies, [servers, _MAX_STREAMS]. Each copy counts from a random point of its transfer, as a single
+    one does in :func:`..copies.changes.measure_arrived`.
+    """
+    ended_counts, done_ratios = np.divmod(progress, 1.0)
+    streams = _MAX_STREAMS * servers[:, np.newaxis] + np.arange(_MAX_STREAMS)
+    hashes = hash_pairs(hash_pairs(streams, np.zeros_like(streams)), ended_counts.astype(np.int64))
+    counts: Floats = (ended_counts + (done_ratios > convert_to_uniforms(hashes))).sum(axis=1)
+    return counts
 
 
 class WriteHistory:
@@ -29,9 +44,9 @@ class WriteHistory:
     def __init__(self, server_count: int, copy_bytes: int, *, has_weighted_rows: bool) -> None:
         self._copy_bytes = copy_bytes
         self._has_weighted_rows = has_weighted_rows
-        # By server: the bytes that no load has written, and how far its next copy has come. The servers are not in step.
+        # By server: the bytes that no load has written, and the copies that each of its parallel streams has brought.
         self._copied_bytes: Floats | None = None
-        self._phases = np.arange(server_count) * _GOLDEN_RATIO % 1.0
+        self._progress = np.zeros((server_count, _MAX_STREAMS))
         self._excess_bytes = np.zeros(server_count)
         # The heaviest writes whose unevenness is still in the fills: their weight, and their largest piece.
         self._weight = 1.0
@@ -41,17 +56,23 @@ class WriteHistory:
         """Count further bytes on each server. They are negative for files that are hidden."""
         self._excess_bytes += size_bytes
 
-    def follow_copies(self, copied_bytes: Floats, is_alive: Mask, weight: float) -> None:
+    def follow_copies(self, copied_bytes: Floats, is_alive: Mask, incoming_counts: Ints, weight: float) -> None:
         """Let what copies have added since the last call arrive in steps of ``weight`` copies.
 
         ``copied_bytes``: what each server holds apart from written files. With weighted rows that is an estimate, which
-        grows evenly, so it needs the steps even if every request is simulated.
+        grows evenly, so it needs the steps even if every request is simulated. ``incoming_counts``: the copies that
+        each server is receiving.
         """
         if self._copied_bytes is not None and (weight > 1 or self._has_weighted_rows):
             added_bytes = (copied_bytes - self._copied_bytes) * is_alive
             step_bytes = weight * self._copy_bytes
-            steps, self._phases = np.divmod(self._phases + added_bytes / step_bytes, 1.0)
-            self._excess_bytes += steps * step_bytes - added_bytes
+            servers = np.flatnonzero(added_bytes)
+            stream_counts = np.clip(incoming_counts[servers, np.newaxis], 1, _MAX_STREAMS)
+            stream_shares = (np.arange(_MAX_STREAMS) < stream_counts) / stream_counts
+            earlier_counts = _count_arrivals(servers, self._progress[servers])
+            self._progress[servers] += stream_shares * added_bytes[servers, np.newaxis] / step_bytes
+            steps = _count_arrivals(servers, self._progress[servers]) - earlier_counts
+            self._excess_bytes[servers] += steps * step_bytes - added_bytes[servers]
             if steps.any():
                 self._piece_bytes = max(self._piece_bytes, self._copy_bytes)
         self._copied_bytes = copied_bytes

@@ -277,7 +277,8 @@ class Ingest:
         offset_bytes = -server_noise_bytes
         if weight:
             written_bytes = table.sum_by_server(np.r_[self._noise.written_bytes, 0])
-            self._history.follow_copies((view.used_bytes - written_bytes).astype(np.float64), view.alive, weight)
+            copied_bytes = (view.used_bytes - written_bytes).astype(np.float64)
+            self._history.follow_copies(copied_bytes, view.alive, copies.incoming.sum(axis=0), weight)
             history_bytes = self._history.estimate_excess_bytes(view, weight, int(lengths.max()))
             view.used_bytes[:] += history_bytes
             offset_bytes += history_bytes
