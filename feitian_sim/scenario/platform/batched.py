@@ -39,7 +39,7 @@ from feitian_sim.pangu.batched.facts import DataLost, Weighted
 from feitian_sim.pangu.batched.loads.crowding import CROWDING_SHORTFALL
 from feitian_sim.pangu.batched.loads.disk_latencies import DiskLatencies
 from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
-from feitian_sim.pangu.batched.loads.request_hardware import create_caches, list_demands, subtract_cache_hits
+from feitian_sim.pangu.batched.loads.request_hardware import create_caches, list_concurrent_demands
 from feitian_sim.pangu.batched.loads.request_progress import RequestProgress
 from feitian_sim.pangu.batched.loads.requests import Requests
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
@@ -477,9 +477,7 @@ class BatchedRuns:
         cell = self._create_cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
             mean_load = MeanLoad(datacenter, cell, self._config, follows_copies=follows_servers)
-            all_demands = zip(list_demands(loads, self._config, datacenter), loads.values(), strict=True)
-            misses = [subtract_cache_hits(demand, load, self._caches) for demand, load in all_demands]
-            mean_load.expect(misses)
+            mean_load.expect(list_concurrent_demands(loads, self._config, datacenter, self._caches))
             if follows_servers:
                 cell.after_change.append(mean_load.note_change)
         return datacenter, cell

@@ -23,6 +23,7 @@ from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE
 from feitian_sim.pangu.batched.copies.state import HEAD
 from feitian_sim.pangu.batched.loads.backlogs import Backlogs
 from feitian_sim.pangu.batched.loads.disk_costs import DiskCosts, find_synced_bytes
@@ -52,10 +53,12 @@ from feitian_sim.pangu.reads.cache_model import SteadyCaches
 
 #: Calls do not wait for pieces of flows that take less than this share of a positioning.
 _NEGLIGIBLE = 0.01
+#: The rates of concurrent closed loads are adjusted to each other so often.
+_RATE_ROUNDS = 30
 
 
 def list_demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter) -> list[Demand]:
-    """Return the demand of each of these loads. The rate of a closed one is an estimate."""
+    """Return the demand of each of these loads. The rate of a closed one is an estimate for that load by itself."""
     result = []
     for load in loads.values():
         source = loads.get(getattr(load, "over", ""), config.dataset)
@@ -67,11 +70,14 @@ def list_demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig,
         piece_bytes = size_bytes / (accesses - syncs)
         # A replica is forwarded along a pipeline, while the client itself sends each piece of a code.
         forwarded_ratio = 0.0 if config.scheme.is_code else 1 - 1 / config.scheme.width
+        if load.arrival:
+            rate = load.arrival.rate
+        else:
+            work_s = _time_disk_work(accesses, size_bytes, datacenter)
+            rate = _estimate_rate(load, config, datacenter, accesses=accesses, size_bytes=size_bytes, work_s=work_s)
         result.append(
             Demand(
-                rate=load.arrival.rate
-                if load.arrival
-                else _estimate_rate(load, accesses, size_bytes, config, datacenter),
+                rate=rate,
                 accesses=accesses,
                 small=small,
                 syncs=syncs,
@@ -106,21 +112,67 @@ def subtract_cache_hits(demand: Demand, load: ReadLoad | WriteLoad, caches: Stea
     return replace(demand, rate=demand.rate * (1 - caches.hit_ratio))
 
 
-def _estimate_rate(
-    load: ReadLoad | WriteLoad, accesses: float, size_bytes: float, config: PanguConfig, datacenter: DataCenter
-) -> float:
-    """Return the requests per second of a closed load by itself, as far as the disks and the servers' NICs allow.
+def list_concurrent_demands(
+    loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter, caches: SteadyCaches | None
+) -> list[Demand]:
+    """Return what these loads ask of the disks if all run at the same time, without their hits in ``caches``.
 
-    This is the balanced job bound (Zahorjan et al., CACM 25(2), 1982).
+    Each closed load gets the rate that it has on disks that are slower by the utilisation of all other loads. That is
+    exact for processor sharing on many equal disks.
     """
+    load_configs = list(loads.values())
+    demands = list_demands(loads, config, datacenter)
+
+    def list_misses() -> list[Demand]:
+        return [subtract_cache_hits(demand, load, caches) for demand, load in zip(demands, load_configs, strict=True)]
+
+    closed_numbers = [number for number, load in enumerate(load_configs) if load.arrival is None]
+    if len(demands) == 1 or not closed_numbers:
+        return list_misses()
+    works_s = [_time_disk_work(demand.accesses, demand.size_bytes, datacenter) for demand in demands]
+    for number in closed_numbers * _RATE_ROUNDS:
+        used_s = sum_sequentially(
+            demand.rate * works_s[other] for other, demand in enumerate(list_misses()) if other != number
+        )
+        left_ratio = 1 - min(MAX_SHARE, used_s / datacenter.config.disk_count)
+        demand = demands[number]
+        rate = _estimate_rate(
+            load_configs[number],
+            config,
+            datacenter,
+            accesses=demand.accesses,
+            size_bytes=demand.size_bytes,
+            work_s=works_s[number] / left_ratio,
+        )
+        demands[number] = replace(demand, rate=rate)
+    return list_misses()
+
+
+def _time_disk_work(accesses: float, size_bytes: float, datacenter: DataCenter) -> float:
+    """Return the seconds that a mean disk takes for all accesses of one request."""
     disks = [disk.config for machine in datacenter.machines for disk in machine.disks]
-    work_s = sum_sequentially(
-        accesses * disk.seek / SECOND + 8 * size_bytes / disk.read_bandwidth for disk in disks
-    ) / len(disks)
+    total_s = sum_sequentially(accesses * disk.seek / SECOND + 8 * size_bytes / disk.read_bandwidth for disk in disks)
+    return total_s / len(disks)
+
+
+def _estimate_rate(
+    load: ReadLoad | WriteLoad,
+    config: PanguConfig,
+    datacenter: DataCenter,
+    *,
+    accesses: float,
+    size_bytes: float,
+    work_s: float,
+) -> float:
+    """Return the requests per second of a closed load, as far as the disks and the servers' NICs allow.
+
+    ``work_s``: the disks' time for one request. This is the balanced job bound (Zahorjan et al., CACM 25(2), 1982).
+    """
+    disk_count = datacenter.config.disk_count
     parallel = min(accesses, config.scheme.width if load.kind == "write" else count_stripe_chunks(load, config))
     clients = load.count_clients(len(datacenter.machines)) or 1
     think_s = load.think.compute_mean() / SECOND if load.think else 0
-    rate = clients / (max(think_s + work_s / parallel, 1e-6) + max(0.0, (clients - 1) * work_s / len(disks) - think_s))
+    rate = clients / (max(think_s + work_s / parallel, 1e-6) + max(0.0, (clients - 1) * work_s / disk_count - think_s))
     return min(rate, sum(machine.config.nic for machine in datacenter.machines) / 8 / size_bytes)
 
 
