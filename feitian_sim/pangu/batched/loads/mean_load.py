@@ -188,6 +188,11 @@ class MeanLoad:
             transfer_ratio += disk_requests_per_ns * _sum_in_order(transfer_ns * is_alive) / disk_count
         return seek_ratio, transfer_ratio
 
+    def count_flows_per_disk(self) -> float:
+        """Return the mean flows of clients at the end of the last window, on the links on which disks in service write."""
+        flows = self._flows[self._writes[self._mask_in_service()]]
+        return int(flows.sum()) / max(1, len(flows))
+
     def _time_request(self, demand: Demand) -> tuple[Floats, Floats]:
         """Return the nanoseconds of all seeks and of all bytes of one request, if each disk served it alone."""
         seeks_ns = (demand.accesses - demand.syncs) * self._seek_ns + demand.syncs * self._sync_ns

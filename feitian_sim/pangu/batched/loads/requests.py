@@ -38,7 +38,7 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.loads.backlogs import Overload
 from feitian_sim.pangu.batched.loads.closed_loads import ClosedLoad
-from feitian_sim.pangu.batched.loads.crowding import CROWDING_SHORTFALL, WRITES_CROWD, WriteCrowding
+from feitian_sim.pangu.batched.loads.crowding import CROWDING_SHORTFALL, SATURATION_MESSAGE, WRITES_CROWD, WriteCrowding
 from feitian_sim.pangu.batched.loads.histograms import Histograms
 from feitian_sim.pangu.batched.loads.mean_load import Demand
 from feitian_sim.pangu.batched.loads.request_hardware import (
@@ -784,6 +784,8 @@ class Requests:
         if self.crowding.is_missed:
             message = f"{CROWDING_SHORTFALL.reason}: raise {REQUEST_BUDGET} to at least half of the run's requests"
             self.warnings.append(create_warning(WRITES_CROWD, message))
+        if self.crowding.is_saturated:
+            self.warnings.append(create_warning("saturating-writes", SATURATION_MESSAGE))
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]
             ages_ms = (traffic.progress.now_ns - rows["start_ns"] + rows["extra_ns"]) // MILLISECOND
