@@ -189,7 +189,7 @@ class MeanLoad:
         return seek_ratio, transfer_ratio
 
     def count_flows_per_disk(self) -> float:
-        """Return the mean flows of clients at the end of the last window, on the links on which disks in service write."""
+        """Return the mean flows of clients on the writing link of a disk in service, at the end of the last window."""
         flows = self._flows[self._writes[self._mask_in_service()]]
         return int(flows.sum()) / max(1, len(flows))
 

@@ -81,7 +81,7 @@ class FillEstimator:
         view.capacity_bytes[:] = np.bincount(self._server_of, left_bytes, view.count)
         view.alive &= view.capacity_bytes > 0
         placed_bytes = np.bincount(self._server_of, self._layout.used_bytes, view.count)
-        lost_bytes = np.bincount(self._server_of, self._layout.used_bytes * is_lost, view.count)
+        lost_bytes = np.bincount(self._server_of, self._layout.used_bytes * is_lost, view.count).astype(np.float64)
         view.used_bytes[:] = placed_bytes - lost_bytes
         assert self._copysets is not None
         gained_bytes = self._copysets.predict_gains(view, lost_bytes)
