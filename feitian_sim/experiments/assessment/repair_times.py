@@ -4,15 +4,18 @@ Each loss is first simulated beside the mean of the loads, which is cheap and gi
 hot files, nor how much a closed load slows down during the repair. So each repair is simulated again beside requests, as
 in a run. The longest repair comes first. The others keep their proportion to it if reads have changed its time no more
 than their mean has, or if only chance distinguishes the units. But chance does not repeat itself beside requests, so
-among equal units the one that stands for most is timed as well.
+among equal units the one that stands for most is timed as well. Among unlike units, the median and the shortest repair
+follow. If the requests slow these three alike, each other repair keeps its proportion to the nearest; else all are timed.
 
 If requests pile up beside the repair, its time depends on the length of their windows. As in a run, the sample is then
 refined once, and the time is withheld if that does not suffice.
+
+Chance gives a unit more or fewer weighted rows than its real chunks would fill. Its repair is scaled to its real bytes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.assessment.design import Design
@@ -33,6 +36,8 @@ _MIN_REQUESTS_WITH_WRITES = 50_000
 _REQUESTS_PER_CLIENT = 200
 #: Two times of the same repair count as equal if they differ by at most this share.
 _EQUAL_RATIO = 0.03
+#: Requests slow repairs alike if their factors differ by at most this one. Each factor scatters by about 4 % by chance.
+_MAX_ALIKE_FACTOR = 1.1
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -54,21 +59,50 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
         for name, loss in losses.items()
         if loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) and loss.rebuilt_bytes
     }
-    if not select_simulated_loads(design.loaded.scenario) or not repaired:
-        return tuple(losses.values())
-    longest = max(repaired, key=lambda name: repaired[name].at_risk_s)
-    longest_timing = _time_with_refinement(design, repaired[longest], longest)
-    timed_names = list(repaired)
-    if _confirms_mean_load(design, repaired[longest], longest_timing):
-        timed_names = []
-    elif design.losses.is_symmetric:
-        timed_names = [max(repaired, key=lambda name: weights[name])]
-    for name, loss in repaired.items():
-        if name == longest or name not in timed_names:
-            losses[name] = _apply_timing(loss, longest_timing, timed_loss=repaired[longest])
-        else:
-            losses[name] = _apply_timing(loss, _time_with_refinement(design, loss, name), timed_loss=loss)
+    if select_simulated_loads(design.loaded.scenario) and repaired:
+        losses |= _time_repairs(design, repaired)
+    for name in repaired:
+        losses[name] = _resize(losses[name], design.losses.estimate_real_ratio(level, name))
     return tuple(losses.values())
+
+
+def _time_repairs(design: Design, repaired: Mapping[str, UnitLoss]) -> dict[str, UnitLoss]:
+    """Return these losses, by the full names of their units, with the times that they have beside requests."""
+    timings: dict[str, _Timing] = {}
+
+    def add_timings(*names: str) -> None:
+        for name in names:
+            if name not in timings:
+                timings[name] = _time_with_refinement(design, repaired[name], name)
+
+    longest_first = sorted(repaired, key=lambda name: -repaired[name].at_risk_s)
+    longest = longest_first[0]
+    add_timings(longest)
+    if _confirms_mean_load(design, repaired[longest], timings[longest]):
+        models = dict.fromkeys(repaired, longest)
+    elif design.losses.is_symmetric:
+        add_timings(max(repaired, key=lambda name: repaired[name].weight))
+        models = {name: name if name in timings else longest for name in repaired}
+    else:
+        add_timings(longest_first[len(longest_first) // 2], longest_first[-1])
+        if not _are_slowed_alike(repaired, timings):
+            add_timings(*longest_first)
+        models = {name: name if name in timings else _find_nearest(repaired, name, timings) for name in repaired}
+    return {
+        name: _apply_timing(repaired[name], timings[model], timed_loss=repaired[model]) for name, model in models.items()
+    }
+
+
+def _are_slowed_alike(repaired: Mapping[str, UnitLoss], timings: Mapping[str, _Timing]) -> bool:
+    """Return whether the requests have changed the times of all timed repairs by about the same factor."""
+    ratios = [timing.at_risk_s / repaired[name].at_risk_s for name, timing in timings.items()]
+    is_supported = all(timing.has_ended and timing.shortfall is None for timing in timings.values())
+    return is_supported and max(ratios) <= _MAX_ALIKE_FACTOR * min(ratios)
+
+
+def _find_nearest(repaired: Mapping[str, UnitLoss], name: str, candidates: Iterable[str]) -> str:
+    """Return the candidate whose repair beside the mean load takes most nearly as long as that of the unit ``name``."""
+    return min(candidates, key=lambda other: abs(repaired[other].at_risk_s - repaired[name].at_risk_s))
 
 
 def _confirms_mean_load(design: Design, loss: UnitLoss, timing: _Timing) -> bool:
@@ -138,6 +172,18 @@ def _find_waiting_s(loss: UnitLoss) -> float:
     missing_bytes = max(size_bytes for _, size_bytes in loss.curve)
     times_s = (time_s for time_s, size_bytes in loss.curve if size_bytes == missing_bytes and time_s < loss.at_risk_s)
     return max(times_s, default=0.0)
+
+
+def _resize(loss: UnitLoss, ratio: float) -> UnitLoss:
+    """Return a loss of ``ratio`` times the data, which is repaired at the same rate."""
+    if ratio == 1:
+        return loss
+    stretched = _stretch(loss, ratio)
+    return replace(
+        stretched,
+        rebuilt_bytes=round(ratio * loss.rebuilt_bytes),
+        curve=tuple((time_s, ratio * size_bytes) for time_s, size_bytes in stretched.curve),
+    )
 
 
 def _stretch(loss: UnitLoss, ratio: float) -> UnitLoss:
