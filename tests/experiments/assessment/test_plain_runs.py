@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import statistics
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from feitian_sim.experiments.assessment.model import Assessment, Section
 from feitian_sim.experiments.assessment.observed import observe, reload, reload_steady
 from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.assessment.rows import list_cells
+from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.pangu.batched.table.weights import choose_row_multiple
 from feitian_sim.scenario import Loaded, load
 from tests.support.layouts import find_room
@@ -218,6 +220,88 @@ def test_the_copies_of_heavy_rows_arrive_in_steps_even_if_all_writes_are_simulat
     assert weighted_s == pytest.approx(single_s, rel=0.1)
 
 
+def observe_repair_beside_writers(folder: Path, *, clients: int, placement: str = "pangu") -> RunRecord:
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}
+    pangu = {"placement": placement, "chunk_size": "64MB", "dataset": {"fill": "2%"}, "heartbeat": {"timeout": "10s"}}
+    loaded = load_scenario(folder, cluster, pangu, _WRITERS | {"clients": clients, "start": "57s"})
+    loss = "faults=[{kind: machine-loss, at: 60s, target: {machine: r8/m0}}]"
+    return observe(loaded, 0, [loss, "duration=5min", "baseline=false"]).record
+
+
+@pytest.mark.parametrize(("clients", "explicit_s"), [(3, 65), (6, 88), (8, 109)])
+def test_single_copies_do_not_fill_all_servers_in_lockstep(tmp_path: Path, clients: int, explicit_s: float) -> None:
+    """In lockstep no server lags, so the writes spread evenly and slowed the repair by 28 to 44 %."""
+    record = observe_repair_beside_writers(tmp_path, clients=clients)
+    assert record.metrics["pangu.time_at_risk_s"] == pytest.approx(explicit_s, rel=0.12)
+
+
+@pytest.mark.parametrize(
+    ("clients", "placement", "is_warned"), [(12, "pangu", True), (6, "pangu", False), (12, "random", False)]
+)
+def test_a_run_warns_about_a_repair_beside_saturating_writes(
+    tmp_path: Path, clients: int, placement: str, is_warned: bool
+) -> None:
+    """Only in the first case does the explicit model disagree: it takes 185 s instead of 120 s."""
+    diagnostics = observe_repair_beside_writers(tmp_path, clients=clients, placement=placement).diagnostics
+    assert any(each.code == "saturating-writes" for each in diagnostics) == is_warned
+
+
+def test_the_copies_of_heavy_rows_arrive_as_irregularly_as_single_ones(tmp_path: Path) -> None:
+    """With single chunks and all requests, the repair takes 204 to 216 s. Regular arrivals gave a median of 232 s."""
+    cluster = {"racks": 10, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
+    pangu = {"chunk_size": "64MB", "dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}}
+    pangu |= {"max_pieces": 3000, "request_budget": 10_000}
+    loaded = load_scenario(tmp_path, cluster, pangu, _WRITERS | {"file_size": "2MB", "clients": 17})
+    settings = ["faults=[{kind: machine-loss, at: 5s, target: {machine: r6/m0}}]", "duration=6min", "baseline=false"]
+    times_s = [observe(loaded, run, settings).record.metrics["pangu.time_at_risk_s"] for run in range(6)]
+    assert statistics.median(times_s) == pytest.approx(210, rel=0.05)
+
+
+def test_closed_loads_slow_each_other_in_the_mean_load(tmp_path: Path) -> None:
+    """Two loads of equal clients are one load of all of them. Each by itself would take 55 % of the disks' time."""
+    cluster = {"racks": 8, "machines_per_rack": 1, "machine": {"disks": 4, "disk": {"capacity": "1TB"}}}
+    reads = {"kind": "read", "read_size": "64MB"}
+    halves = [reads | {"name": name, "clients": 32} for name in ("first", "second")]
+    together_s, apart_s = (
+        time_last_machines(load_scenario(tmp_path, cluster, {"dataset": {"fill": "20%"}}, *loads), None)
+        for loads in ([reads | {"clients": 64}], halves)
+    )
+    assert apart_s == pytest.approx(together_s, rel=0.03)
+
+
+@pytest.mark.parametrize("placement", ["random", "rack-spread"])
+def test_the_unit_with_the_most_heavy_rows_has_no_longer_repair_than_its_chunks(tmp_path: Path, placement: str) -> None:
+    cluster = {"racks": 10, "machines_per_rack": 3, "machine": {"disks": 1, "disk": {"capacity": "2TB"}}}
+    loaded = load_scenario(tmp_path, cluster, {"placement": placement, "dataset": {"fill": "40%"}})
+    designs = (Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (9_000, 10**9))
+    weighted, single = (time_losses(design, "machine", design.losses.choose_for_times("machine")) for design in designs)
+    for measure in (attrgetter("at_risk_s"), attrgetter("rebuilt_bytes")):
+        assert max(map(measure, weighted)) == pytest.approx(max(map(measure, single)), rel=0.025)
+
+
+@pytest.mark.parametrize(
+    ("placement", "racks", "machines_per_rack", "redundancy", "level"),
+    [
+        ("copyset", 8, 2, "replicas-3", "disk"),
+        ("copyset", 14, 1, "rs-4-2", "machine"),
+        ("tiered", 8, 2, "rs-4-2", "machine"),
+    ],
+)
+def test_the_few_units_that_are_lost_under_copysets_include_the_one_that_needs_most_room(
+    tmp_path: Path, placement: str, racks: int, machines_per_rack: int, redundancy: str, level: str
+) -> None:
+    machine = {"disks": 2, "disk": {"capacity": "500GB"}}
+    cluster = {"racks": racks, "machines_per_rack": machines_per_rack, "machine": machine}
+    pangu = {"placement": placement, "redundancy": redundancy, "dataset": {"fill": "20%"}}
+    for run in range(3):
+        losses = Design(load_scenario(tmp_path, cluster, pangu), run).losses
+        names = losses.units[level].names
+        fills = list(losses.lose_level(level))
+        assert len(fills) < len(names) / 2
+        worst_ratio = max(losses.lose(level, name).ratio for name in names)
+        assert max(fill.ratio for fill in fills) == pytest.approx(worst_ratio, rel=0.015)
+
+
 def test_heavy_rows_keep_the_lag_of_servers_whose_copies_the_writes_slow(tmp_path: Path) -> None:
     """The writes crowd the servers that lag. With single chunks, the repair mostly takes 475 to 510 s."""
     cluster = {"racks": 9, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}
@@ -268,13 +352,13 @@ def test_a_run_warns_if_its_windows_miss_the_crowding_of_small_writes(
 
 @pytest.mark.parametrize(
     ("reads", "timed_count"),
-    [({"read_size": "64MB", "clients": 12}, 6), ({"read_size": "1MB", "arrival": {"kind": "poisson", "rate": "2/s"}}, 1)],
+    [({"read_size": "64MB", "clients": 12}, 3), ({"read_size": "1MB", "arrival": {"kind": "poisson", "rate": "2/s"}}, 1)],
     ids=["closed", "light"],
 )
 def test_unlike_repairs_have_the_times_that_they_have_alone(
     tmp_path: Path, reads: dict[str, Any], timed_count: int
 ) -> None:
-    """Closed reads slow each repair by another factor. Their mean describes light reads, so one repair is timed."""
+    """Closed reads slow three repairs alike, which then stand for the others. The mean describes light reads."""
     cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
     loaded = load_scenario(
         tmp_path, cluster, {"placement": "copyset", "dataset": {"fill": "50%"}}, {"kind": "read"} | reads
@@ -286,6 +370,20 @@ def test_unlike_repairs_have_the_times_that_they_have_alone(
     assert sum("beside requests" in step for step in steps) == timed_count
     alone_s = [time_losses(design, "rack", {name: 1.0})[0].at_risk_s for name in weights]
     assert together_s == pytest.approx(alone_s, rel=0.03)
+
+
+def test_all_repairs_are_timed_if_the_requests_slow_three_of_them_differently(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
+    reads = {"kind": "read", "read_size": "64MB", "clients": 12}
+    design = Design(load_scenario(tmp_path, cluster, {"placement": "copyset", "dataset": {"fill": "50%"}}, reads))
+    weights = design.losses.choose_for_times("rack")
+    measured_s = {name: 1000.0 * 2**number for number, name in enumerate(weights)}
+    monkeypatch.setattr(
+        type(design.runs), "measure_repair_time", lambda _, fault, *__, **___: (measured_s[fault.target.rack[0]], None)
+    )
+    assert [loss.at_risk_s for loss in time_losses(design, "rack", weights)] == pytest.approx(list(measured_s.values()))
 
 
 def test_a_machine_that_has_lost_a_disk_is_no_peer_of_those_that_had_one_less(tmp_path: Path) -> None:
