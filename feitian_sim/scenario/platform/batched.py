@@ -307,6 +307,8 @@ class BatchedRuns:
         shortfalls += find_fill_shortfalls(self.layout)
         if self.requests is not None:
             shortfalls += self.requests.find_shortfalls(tables)
+            if self.layout.weight > 1:
+                shortfalls += self.requests.find_crowding_shortfalls()
             key = REQUEST_BUDGET if self.requests.has_skipped else ""
             for resource_type, busy_ratio in tables.lookup(Busiest.kind, "resource_type", "busy_ratio").items():
                 metric = f"hardware.busiest_{resource_type}_ratio"

@@ -434,6 +434,20 @@ def test_the_table_refines_a_repair_beside_a_backlog_or_withholds_its_time(
             assert 0.97 * 730 <= cells[name].value <= 990
 
 
+@pytest.mark.parametrize(("max_pieces", "is_withheld"), [(1_200, True), (10**9, False)])
+def test_heavy_rows_do_not_give_the_p99_of_writes_that_pile_up_beside_a_repair(
+    tmp_path: Path, max_pieces: int, is_withheld: bool
+) -> None:
+    """With single chunks, the p99 is 2.7 to 3.6 s. Weighted rows gave 1.5 to 12.8 s, although no request was skipped."""
+    cluster = {"racks": 8, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
+    pangu = {"chunk_size": "64MB", "dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}, "max_pieces": max_pieces}
+    writes = {"kind": "write", "file_size": "2MB", "arrival": {"kind": "poisson", "rate": "50/s"}}
+    loss = "faults=[{kind: disk-fail, at: 5s, target: {disk: r0/m0/d0}}]"
+    done = observe(load_scenario(tmp_path, cluster, pangu, writes), 0, [loss, "duration=5min", "baseline=false"])
+    assert "pangu.time_at_risk_s" in done.record.metrics
+    assert ("pangu.repair_write_latency_s.p99" not in done.record.metrics) == is_withheld
+
+
 @pytest.mark.parametrize("placement", ["rendezvous", "crush"])
 def test_the_mean_of_a_load_does_not_decide_which_disk_a_repair_fills(tmp_path: Path, placement: str) -> None:
     """A run with all these requests fills the fullest disk within 1 % of a run without them."""

@@ -72,6 +72,8 @@ class Backlogs:
         self._max_queued = np.zeros(link_count, dtype=np.int64)
         #: By lane: the work that was extrapolated from backlogs of flows beside copies, while that lane had any.
         self.beside_copies_ns = np.zeros(lane_count)
+        #: All work of links with a backlog while any copies ran, whether it was simulated or extrapolated.
+        self.while_copying_ns = 0.0
 
     def add_window(
         self, traffic: Traffic, flows: Ints, busy_ns: Floats, *, weight: float, from_ns: int, is_copying: Mask
@@ -97,6 +99,8 @@ class Backlogs:
         self._extrapolated_ns[links] += (weight - 1.0) * busy_ns[links]
         self._from_ns[links] = np.minimum(self._from_ns[links], from_ns)
         self._max_queued[links] = np.maximum(self._max_queued[links], self._queued[links])
+        if is_copying.any():
+            self.while_copying_ns += weight * sum_sequentially(busy_ns[links].tolist())
         shared_links = links[(flows[links] >= _MIN_BACKLOG) & (traffic.links["copy_count"][links] > 0)]
         self.beside_copies_ns[is_copying] += (weight - 1.0) * sum_sequentially(busy_ns[shared_links].tolist())
 

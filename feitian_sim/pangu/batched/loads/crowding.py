@@ -54,7 +54,8 @@ class WriteCrowding:
         self._cell = cell
         self._mean_load = mean_load
         sampling = find_repair_choice(policy).sampling
-        self._prefers_emptier = sampling is not None and sampling.choices > 1 and sampling.preference == 1
+        #: Whether new files go to the servers that lag.
+        self.prefers_emptier = sampling is not None and sampling.choices > 1 and sampling.preference == 1
         # The time with running repairs, and the part of it in which the windows have missed the crowding.
         self._repair_ns = 0
         self._missed_ns = 0
@@ -76,7 +77,7 @@ class WriteCrowding:
         if not self._cell.scheduler.lanes[REPAIR].active:
             return
         self._repair_ns += span_ns
-        if not self._prefers_emptier or not closed_writes:
+        if not self.prefers_emptier or not closed_writes:
             return
         self._flow_ns += span_ns * self._mean_load.count_flows_per_disk()
         if weight <= _MAX_WEIGHT or not self._involves_most_servers():

@@ -53,7 +53,7 @@ from feitian_sim.pangu.batched.loads.sample_size import find_small_samples
 from feitian_sim.pangu.batched.loads.skipped_calls import SkippedCalls, find_timeouts_ns
 from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.batched.requests import loop, state, timers
-from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, TIMED_LANES, UNTESTED_LOAD
+from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REQUEST_BUDGET, REQUEST_METRICS, TIMED_LANES, UNTESTED_LOAD
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
@@ -824,6 +824,14 @@ class Requests:
             if self._is_significant(self.hardware.backlogs.beside_copies_ns[lane]):
                 reason = f"requests pile up beside the {name} and slow it, but the simulated windows shorten that backlog"
                 yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=metrics)
+
+    def find_crowding_shortfalls(self) -> Iterator[Shortfall]:
+        """With weighted rows, yield a shortfall if open writes follow the fills and have piled up beside copies."""
+        has_open_writes = any(load.config.kind == "write" for load in self._open.values())
+        has_backlog = self._is_significant(self.hardware.backlogs.while_copying_ns)
+        if self.crowding.prefers_emptier and has_open_writes and has_backlog:
+            reason = "writes pile up on the servers that copies fill most slowly, and weighted rows distort that backlog"
+            yield Shortfall(key=MAX_PIECES, reason=reason, metrics="pangu.*_latency_s.p99*")
 
     def _is_significant(self, backlogged_ns: float) -> bool:
         """Return whether so much work, extrapolated from backlogs, makes results depend on the length of the windows."""
