@@ -398,7 +398,7 @@ class BatchedRuns:
             with sim.activate(), report_user_errors(tuple(part.own for part in self._loaded.policies)):
                 watch = LossWatch(sim)
                 loads = self._loads if has_loads else {}
-                datacenter, cell = self._start_alone(sim, table, loads, on_log=None, follows_servers=True)
+                datacenter, cell = self._start_alone(sim, table, loads, on_log=None)
                 cell.enable_splitting(self.layout)
                 faults.install(sim, datacenter, cell.daemons, [] if loss is None else [loss])
                 aftermath = watch.follow(cell, self._config, self.rebalancer, start_ns=(loss and loss.at) or 0)
@@ -466,22 +466,16 @@ class BatchedRuns:
         table: GroupTable | None,
         loads: Mapping[str, ReadLoad | WriteLoad],
         on_log: Callable[[Rows[LogRow]], object] | None,
-        *,
-        follows_servers: bool = False,
     ) -> tuple[DataCenter, BatchedCell]:
-        """Start Pangu without a platform, on new hardware and a copy of the table, under the mean of ``loads``.
-
-        ``follows_servers``: whether the load of lost servers goes to the others.
-        """
+        """Start Pangu without a platform, on new hardware and a copy of the table, under the mean of ``loads``."""
         datacenter = DataCenter(sim, self._loaded.scenario.cluster)
         for name in self.planned.absent:
             datacenter.machine(name).switch_off("not added yet")
         cell = self._create_cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
-            mean_load = MeanLoad(datacenter, cell, self._config, follows_copies=follows_servers)
+            mean_load = MeanLoad(datacenter, cell, self._config)
             mean_load.expect(list_concurrent_demands(loads, self._config, datacenter, self._caches))
-            if follows_servers:
-                cell.after_change.append(mean_load.note_change)
+            cell.after_change.append(mean_load.note_change)
         return datacenter, cell
 
     def build_table_on(self, disks: Column, origins: Ints | slice = slice(None), weight: int = 1) -> GroupTable:

@@ -20,6 +20,7 @@ from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.pangu.batched.table.weights import choose_row_multiple
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support.layouts import find_room
 from tests.tools.assessment_runs import compare_with_runs
 
@@ -267,6 +268,28 @@ def test_closed_loads_slow_each_other_in_the_mean_load(tmp_path: Path) -> None:
         for loads in ([reads | {"clients": 64}], halves)
     )
     assert apart_s == pytest.approx(together_s, rel=0.03)
+
+
+@pytest.mark.parametrize(
+    ("placement", "read_size", "rate"),
+    [
+        # The other racks take over the reads: their disks go from 40 to 53 % busy.
+        ("copyset", "64KiB", "490/s"),
+        # Likewise from 55 to 74 %, if queues did not shorten the seeks.
+        ("pangu", "1MiB", "450/s"),
+    ],
+)
+def test_a_repair_of_the_durability_analysis_takes_as_long_as_beside_all_requests(
+    tmp_path: Path, placement: str, read_size: str, rate: str
+) -> None:
+    cluster = {"racks": 4, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
+    pangu = {"placement": placement, "dataset": {"bytes": "40GB"}, "heartbeat": {"timeout": "5s"}}
+    reads = {"kind": "read", "read_size": read_size, "arrival": {"kind": "poisson", "rate": rate}}
+    loss = "faults=[{kind: machine-loss, at: 10s, target: {rack: r3, mode: all}}]"
+    loaded = reload(load_scenario(tmp_path, cluster, pangu, reads, duration="10m"), loss, lint=False)
+    metrics = observe(loaded, 0, ["baseline=false", "pangu.request_budget=1000000"]).record.metrics
+    after_detection_s = metrics["pangu.time_at_risk_s"] - 5
+    assert BatchedRuns(loaded).simulate(0).recovery_max_s == pytest.approx(after_detection_s, rel=0.15)
 
 
 @pytest.mark.parametrize("placement", ["random", "rack-spread"])

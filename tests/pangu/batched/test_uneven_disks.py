@@ -5,9 +5,10 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
+from feitian_sim.pangu.batched.loads.mean_load import MeanLoad, compute_queued_seek_ratios
 from feitian_sim.scenario import build, load_text
 
+#: Without a gain from deeper queues, the load of a disk is proportional to its requests.
 MIXED = """
 name: mixed
 duration: 1s
@@ -15,8 +16,8 @@ cluster:
   racks: 8
   machines_per_rack: 1
   machines:
-    - {name: small, racks: 4, machine: {disks: 1, disk: {capacity: 10GB}}}
-    - {name: large, racks: 4, machine: {disks: 1, disk: {capacity: 30GB}}}
+    - {name: small, racks: 4, machine: {disks: 1, disk: {capacity: 10GB, queue_gain: 1}}}
+    - {name: large, racks: 4, machine: {disks: 1, disk: {capacity: 30GB, queue_gain: 1}}}
 pangu: {model: batched, dataset: {fill: 30%}}
 load: [{kind: read, read_size: 4KiB, arrival: {kind: poisson, rate: 80/s}}]
 """
@@ -29,9 +30,8 @@ def test_the_first_estimate_of_a_disks_load_follows_its_data(placement, reads_pe
     expect = MeanLoad.expect
 
     def record(mean: MeanLoad, *arguments):
-        offered_ratio = expect(mean, *arguments)
+        expect(mean, *arguments)
         estimates.append(mean.busy_ratios[mean.heads])
-        return offered_ratio
 
     monkeypatch.setattr(MeanLoad, "expect", record)
     platform = build(load_text(MIXED, overrides=[f"pangu.placement={placement}"]))
@@ -43,12 +43,25 @@ def test_the_first_estimate_of_a_disks_load_follows_its_data(placement, reads_pe
     assert estimates[0].reshape(2, 4).mean(axis=1) / 0.0127 == pytest.approx(reads_per_s, rel=0.1)
 
 
+@pytest.mark.parametrize("seek_load", [0.0, 0.3, 2.0, 8.0])
+def test_seeks_that_all_overlap_keep_a_disk_as_busy_as_an_infinite_server_queue(seek_load):
+    """An M/M/infinity queue is empty with the probability exp(-load)."""
+    ratios_by_depth = 1 / np.arange(1, 65)[:, np.newaxis]
+    (ratio,) = compute_queued_seek_ratios(ratios_by_depth, np.array([seek_load]), np.zeros(1))
+    assert seek_load * ratio == pytest.approx(1 - np.exp(-seek_load))
+
+
+def test_a_queue_that_other_work_overloads_has_the_shortest_seeks():
+    ratios_by_depth = np.linspace(1.0, 0.5, 200)[:, np.newaxis]
+    assert compute_queued_seek_ratios(ratios_by_depth, np.array([0.1]), np.array([1e6])) == pytest.approx([0.5])
+
+
 #: Each server is in one copyset. Alone, either workload keeps the disks about a third busy.
 COPYSETS = """
 name: copysets
 duration: 3h
 baseline: false
-cluster: {racks: 12, machines_per_rack: 2, machine: {disks: 2, disk: {capacity: 100GB}}}
+cluster: {racks: 12, machines_per_rack: 2, machine: {disks: 2, disk: {capacity: 100GB, queue_gain: 1}}}
 pangu:
   model: batched
   placement: {kind: copyset, scatter_width: 2}

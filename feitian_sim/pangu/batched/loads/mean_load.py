@@ -15,6 +15,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel import SECOND
@@ -41,6 +42,8 @@ class Demand:
     """The mean work of a load's requests (:func:`.request_loads.estimate_disk_work`), and their rate per second."""
 
     rate: float
+    #: Whether requests arrive at that rate however long they take. Otherwise each client waits for its last request.
+    is_open: bool
     accesses: float
     small: float
     #: The accesses that are syncs.
@@ -60,16 +63,49 @@ class Demand:
         """Whether the requests are reads."""
         return not self.received_bytes
 
+    @property
+    def is_small(self) -> bool:
+        """Whether a disk transfers the bytes in its queue, rather than as a flow."""
+        return self.small >= self.accesses
+
 
 def _sum_in_order(values: Floats) -> float:
     """Return a sum that has the same bits on every processor."""
     return float(np.cumsum(values)[-1])
 
 
-class MeanLoad:
-    """The mean load of clients on the links of ``cell``. With ``follows_copies``, reads go where copies put the data."""
+def _tabulate_seek_ratios(configs: Sequence[DiskConfig]) -> Floats:
+    """Return the time of a seek at each queue depth from 1 on, as a ratio to depth 1, [depths, disks]."""
+    distinct = {id(config): config for config in configs}
+    depths = range(1, max(config.max_depth for config in distinct.values()) + 1)
+    columns = {
+        key: np.array([config.compute_positioning_ns(depth) / (config.seek or 1) for depth in depths])
+        for key, config in distinct.items()
+    }
+    return np.column_stack([columns[id(config)] for config in configs])
 
-    def __init__(self, datacenter: DataCenter, cell: BatchedCell, pangu: PanguConfig, *, follows_copies: bool) -> None:
+
+def compute_queued_seek_ratios(ratios_by_depth: Floats, seek_loads: Floats, other_loads: Floats) -> Floats:
+    """Return the mean time of a seek on each disk under random arrivals, as a ratio to a seek without a queue.
+
+    ``ratios_by_depth``: that ratio at each queue depth from 1 on, [depths, disks]. ``seek_loads`` and ``other_loads``:
+    the utilisation of each disk's queue by seeks at depth 1, and by everything else.
+
+    The queue is a birth-death process whose service rate depends on its depth (Kleinrock, Queueing Systems 1, 3.1).
+    """
+    mean_ratios: Floats = ratios_by_depth[-1]
+    # The probability that a request meets exactly this depth, if it meets at least this depth.
+    probabilities = np.ones(len(seek_loads))
+    for ratios in ratios_by_depth[-2::-1]:
+        probabilities = probabilities / (probabilities + other_loads + seek_loads * ratios)
+        mean_ratios = mean_ratios + probabilities * (ratios - mean_ratios)
+    return mean_ratios
+
+
+class MeanLoad:
+    """The mean load of clients on the links of ``cell``."""
+
+    def __init__(self, datacenter: DataCenter, cell: BatchedCell, pangu: PanguConfig) -> None:
         self._sim = datacenter.sim
         self._cell = cell
         self._network = datacenter.network
@@ -81,6 +117,7 @@ class MeanLoad:
         self.heads = np.maximum(copies.disk_links[:, READ], copies.disk_links[:, HEAD])
         self._writes = np.where(copies.disk_links[:, HEAD] == NO_LINK, copies.disk_links[:, WRITE], self.heads)
         self._seek_ns = np.array([config.seek for config in configs], dtype=np.float64)
+        self._seek_ratios_by_depth = _tabulate_seek_ratios(configs)
         self._sync_ns = np.array(
             [
                 0 if config.nonvolatile_cache else config.sync_latency + pangu.commit_seeks * config.commit_seek_ns
@@ -144,11 +181,10 @@ class MeanLoad:
         # The bytes that all copies had written when the disks' data was last compared with that.
         self._checked_bytes = 0
         cell.scheduler.before_run.append(self._prepare_copies)
-        if follows_copies:
-            cell.scheduler.after_run.append(self._watch_data)
+        cell.scheduler.after_run.append(self._watch_data)
 
-    def expect(self, active: Sequence[Demand], senders: Numbers | None = None) -> float:
-        """Restart from loads that follow the data on the servers in service; return the disks' mean utilisation.
+    def expect(self, active: Sequence[Demand], senders: Numbers | None = None) -> None:
+        """Restart from loads that follow the data on the servers in service.
 
         ``senders``: if primaries send all data, the server of each of their equally large groups.
         """
@@ -173,7 +209,14 @@ class MeanLoad:
             clients["flow_bytes"] = _sum_in_order(shares * [demand.piece_bytes for demand in active])
             clients["seek_streams"] = _sum_in_order(shares * streams)
         self._cell.scheduler.set_available(self._update_shares())
-        return _sum_in_order(work[BUSY_NS, self.heads]) / max(1, int(self._mask_in_service().sum()))
+
+    def estimate_offered_ratio(self, demands: Sequence[Demand]) -> float:
+        """Return the mean utilisation of the disks in service by these loads, without the gain from deeper queues."""
+        busy_disks = 0.0
+        for demand, disk_shares in self._divide_demands(demands):
+            seeks_ns, transfer_ns = self._time_request(demand)
+            busy_disks += demand.rate / SECOND * _sum_in_order(disk_shares * (seeks_ns + transfer_ns))
+        return busy_disks / max(1, int(self._mask_in_service().sum()))
 
     def estimate_disk_ratios(self, demands: Sequence[Demand]) -> tuple[float, float]:
         """Return the shares of their time that the disks in service spend on the seeks of loads, and on their bytes."""
@@ -225,20 +268,32 @@ class MeanLoad:
             return self._divide_writes(), taken_bytes
         return own_bytes / total_bytes, taken_bytes / total_bytes
 
-    def _divide_demands(self) -> Iterator[tuple[Demand, Floats]]:
+    def _divide_demands(self, demands: Sequence[Demand]) -> Iterator[tuple[Demand, Floats]]:
         """Yield each load with every disk's share of its work. The shares of degraded reads add up to more than 1."""
-        writes = [demand for demand in self._demands if not demand.is_read]
+        writes = [demand for demand in demands if not demand.is_read]
         if writes:
             write_shares = self._divide_writes()
             for demand in writes:
                 yield demand, write_shares
-        reads = [demand for demand in self._demands if demand.is_read]
+        reads = [demand for demand in demands if demand.is_read]
         if reads:
             own_shares, taken_shares = self._divide_reads()
             for demand in reads:
                 # Decoding needs several pieces for one, unless the request reads the whole stripe anyway.
                 amplification = max(1.0, self._cell.table.scheme.repair_read_count / demand.accesses)
                 yield demand, own_shares + amplification * taken_shares
+
+    def _estimate_saved_seek_ns(self, divided: Sequence[tuple[Demand, Floats]]) -> Floats:
+        """Return by how much each disk shortens a seek, because it reorders the queue of these loads."""
+        seek_loads = np.zeros(len(self.heads))
+        other_loads = np.zeros(len(self.heads))
+        for demand, disk_shares in divided:
+            rates_per_ns = demand.rate / SECOND * disk_shares
+            seek_loads += rates_per_ns * (demand.accesses - demand.syncs) * self._seek_ns
+            other_loads += rates_per_ns * demand.syncs * self._sync_ns
+            if demand.is_small:
+                other_loads += rates_per_ns * demand.size_bytes * self._byte_ns
+        return self._seek_ns * (1.0 - compute_queued_seek_ratios(self._seek_ratios_by_depth, seek_loads, other_loads))
 
     def _spread_by_data(self, senders: Numbers | None = None) -> Floats:
         """Return the work of the loads in a nanosecond, [WORK_ROWS, links]."""
@@ -249,11 +304,17 @@ class MeanLoad:
         on_disks = np.zeros((len(WORK_ROWS), len(self.heads)))
         write_queue_ns = np.zeros(len(self.heads))
         bytes_per_s = np.zeros(len(capacity))
-        for demand, disk_shares in self._divide_demands():
+        divided = list(self._divide_demands(self._demands))
+        # The clients of a closed load spend the time that they save on more requests.
+        has_open_loads = any(demand.is_open for demand in self._demands)
+        saved_seek_ns = self._estimate_saved_seek_ns(divided) if has_open_loads else 0.0
+        for demand, disk_shares in divided:
             rates_per_ns = demand.rate / SECOND * disk_shares
             seeks_ns, transfer_ns = self._time_request(demand)
+            if demand.is_open:
+                seeks_ns -= (demand.accesses - demand.syncs) * saved_seek_ns
             on_disks[BUSY_NS] += rates_per_ns * (seeks_ns + transfer_ns)
-            queue_ns = rates_per_ns * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
+            queue_ns = rates_per_ns * (seeks_ns + transfer_ns * demand.is_small)
             on_disks[QUEUE_NS] += queue_ns
             if not demand.is_read:
                 write_queue_ns += queue_ns

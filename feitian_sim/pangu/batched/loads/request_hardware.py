@@ -78,6 +78,7 @@ def list_demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig,
         result.append(
             Demand(
                 rate=rate,
+                is_open=load.arrival is not None,
                 accesses=accesses,
                 small=small,
                 syncs=syncs,
@@ -212,7 +213,7 @@ class RequestHardware:
         self._cell = cell
         self._config = config
         self._keepalive_ns = kuafu.keepalive
-        self.mean = MeanLoad(datacenter, cell, config, follows_copies=True)
+        self.mean = MeanLoad(datacenter, cell, config)
         cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = allocate_traffic(datacenter, cell, config, kuafu, loads)
         links = datacenter.network.links

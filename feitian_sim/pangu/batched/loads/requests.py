@@ -530,10 +530,10 @@ class Requests:
                 factor = 1.0 if load.curve is None else load.curve.compute_factor(self._sim.now)
                 active[number] = replace(demand, rate=demand.rate * factor)
         # Only open loads can offer more than the cluster serves.
-        self._offered = self.hardware.mean.expect([demand for n, demand in active.items() if n in self._open], senders)
-        if self._closed:
-            self.hardware.mean.expect(list(active.values()), senders)
+        open_demands = [demand for number, demand in active.items() if number in self._open]
+        self._offered = self.hardware.mean.estimate_offered_ratio(open_demands)
         self._max_offered = max(self._max_offered, self._offered)
+        self.hardware.mean.expect(list(active.values()), senders)
 
     def _change(self) -> None:
         self._emit_at_cut()
