@@ -161,7 +161,7 @@ def test_the_summary_starts_with_a_missing_recovery(
     settings = ["--set", f"ace.applications[0].routing.retry_budget={budget}"]
     invoke(["run", str(STORM), *settings, "--no-figures", "-q", "-o", str(tmp_path)])
     lines = capsys.readouterr().out.splitlines()
-    assert ("workload readers never recovered" in " ".join(lines[:6])) != recovers
+    assert ("workload readers did not recover" in " ".join(lines[:6])) != recovers
     assert any("goodput recovery time" in line and (">" in line) != recovers for line in lines)
 
 

@@ -454,7 +454,7 @@ METRICS: tuple[Metric, ...] = (
         "The largest number of degraded groups that one more loss could destroy, or that could not be read in full, at "
         "one instant (pangu.at_risk). For replicas, these are the chunks with at most one copy left.",
         lambda tables: float(np.max(tables.read_column(_AT_RISK, "critical_groups"), initial=0)),
-        label="peak critical groups",
+        label="peak groups without redundancy",
         category="level",
         better="lower",
     ),

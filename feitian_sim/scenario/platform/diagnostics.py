@@ -54,7 +54,7 @@ def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> 
         recovery = None if requests is None else measure_recovery(requests)
         if recovery is not None and not recovery.has_recovered:
             message = (
-                f"workload {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "
-                f"end, compared with {format_number(recovery.before_per_s)} before the incident"
+                f"workload {name} did not recover before the run ended: {format_number(recovery.late_per_s)} requests a "
+                f"second succeed at the end, compared with {format_number(recovery.before_per_s)} before the incident"
             )
             yield create_degraded(LOAD_NOT_RECOVERED, message, subject=name)

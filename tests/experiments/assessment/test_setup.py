@@ -151,4 +151,4 @@ def test_clients_are_not_expected_to_recover_without_the_lost_unit(tmp_path: Pat
     )
     design = Design(load_cluster(tmp_path, *overrides))
     assert isinstance(measure_clients(design, ASSUMPTIONS), Clients)
-    assert "never recovered" not in str(design.diagnostics)
+    assert "did not recover" not in str(design.diagnostics)

@@ -41,9 +41,10 @@ _MIN_BUSY_RATIO = 0.13
 _MAX_DISK_FLOWS = 2
 #: A run's warning about a repair beside more transfers.
 SATURATION_MESSAGE = (
-    f"closed writes keep more than {_MAX_DISK_FLOWS} transfers on each disk during the repair. With this placement, the "
-    "batched model's repair can then take less than half of the explicit model's time: use fewer clients, or confirm the "
-    "result on less data with pangu.model: explicit"
+    f"closed writes keep more than {_MAX_DISK_FLOWS} transfers on each disk during the repair. Under a placement "
+    "policy that prefers emptier servers, such as pangu or two-choices, the batched model's repair can then take less "
+    "than half of the explicit model's time: use fewer clients, or confirm the result on less data with "
+    "pangu.model: explicit"
 )
 
 
