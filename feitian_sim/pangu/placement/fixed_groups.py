@@ -141,7 +141,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         matches = table.find_versions(holders)
         if len(matches) > 1 and len(holders) == table.members.shape[1] - 1:
             # Several copysets have these holders. The chunk is taken to belong to those that have lost their last member.
-            in_service = view.alive & view.accepting
+            in_service = _mask_in_service(view)
             damaged = {
                 origin: versions
                 for origin, versions in matches.items()
@@ -190,7 +190,7 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
 
     def _list_open(self, view: ClusterView) -> tuple[Ints, Floats]:
         """Return the copysets for new chunks and their weights. Members that are out of service have substitutes."""
-        in_service = view.alive & view.accepting & (view.capacity_bytes > 0)
+        in_service = _mask_in_service(view)
         if self._open is not None and self._open[0] == in_service.tobytes():
             return self._open[1:]
         table = self._get_table()
@@ -307,6 +307,12 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         if self._table is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._table
+
+
+def _mask_in_service(view: ClusterView) -> Mask:
+    """Return the servers that need no substitute: they are alive, are not draining, and have a working disk."""
+    in_service: Mask = view.alive & view.accepting & (view.capacity_bytes > 0)
+    return in_service
 
 
 def _draw_weighted(weights: Floats, count: int, stream: Stream) -> Ints:

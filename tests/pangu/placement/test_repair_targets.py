@@ -133,3 +133,12 @@ def test_chunks_of_different_placement_groups_with_the_same_holder_get_different
     counts = np.bincount(chosen, minlength=9)
     assert counts[0] == counts[8] == 0
     assert counts[1:8] == pytest.approx(100, rel=0.7)
+
+
+@pytest.mark.slow
+@both_models
+@pytest.mark.parametrize("loss", ["machine-loss, target: {machine: r7/m2}", "disk-fail, target: {disk: r7/m2/d0}"])
+def test_each_copyset_of_a_server_without_disks_gets_one_substitute(model: str, loss: str) -> None:
+    """The one replica that is left of a chunk is on a server of four copysets, of which three are intact."""
+    settings = "cluster.machine.disks=1", "pangu.replicas=2", "pangu.placement={kind: copyset, scatter_width: 4}"
+    assert np.count_nonzero(count_received(model, *settings, f"faults=[{{kind: {loss}, at: 5s}}]")) == 4
