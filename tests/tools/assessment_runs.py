@@ -335,7 +335,10 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
             yield from compare_sample(policy, design, clients.level)
         others = [unit for unit in units.names if unit != clients.unit]
         others = [unit for unit in others if unit not in losses] or others
-        for unit in (*(random.sample(others, 1) if random else ()), clients.unit):
+        # The mark of the worst repair can only be judged by a run that loses the worst unit.
+        worst_unit = max(losses, key=lambda unit: losses[unit].at_risk_s)
+        compared_units = {*(random.sample(others, 1) if random else ()), worst_unit} - {clients.unit}
+        for unit in (*sorted(compared_units), clients.unit):
             incident = f"{clients.level}={unit}"
             loss = losses.get(unit) or _represent(design, unit, losses)
             at_risk_s = loss.at_risk_s
