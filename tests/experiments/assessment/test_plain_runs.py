@@ -8,6 +8,7 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
 from feitian_sim.experiments.assessment.assess import assess
@@ -498,3 +499,14 @@ def test_the_rows_of_copysets_give_the_reserve_of_single_chunks(tmp_path: Path, 
         find_room(load_scenario(tmp_path, cluster, pangu | {"max_pieces": pieces}), "rack") for pieces in (5_000, 10**7)
     )
     assert coarse.usable_bytes == pytest.approx(fine.usable_bytes, rel=0.015)
+
+
+def test_the_chance_by_which_a_cell_gets_more_rows_costs_no_capacity(tmp_path: Path) -> None:
+    """Equal cells of equal servers fill evenly. In this run, one has 3 % more rows."""
+    cluster = {"racks": 12, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "16TB"}}}
+    pangu = {"placement": "cell", "redundancy": "rs-4-2", "dataset": {"fill": "80%"}, "max_pieces": 60_000}
+    design = Design(load_scenario(tmp_path, cluster, pangu), 96)
+    layout = design.runs.layout
+    cell_bytes = np.bincount(layout.policy.pools(layout.view), layout.used_bytes)
+    assert cell_bytes.max() / cell_bytes.mean() > 1.025
+    assert design.losses.fills.estimate_bytes().max() == pytest.approx(layout.used_bytes.mean(), rel=0.01)

@@ -137,6 +137,23 @@ class FillEstimator:
         placed_bytes = self._layout.used_bytes.astype(np.float64)
         return placed_bytes - self._remove_noise(placed_bytes, self.is_present)
 
+    @cached_property
+    def _pool_noise_bytes(self) -> Floats:
+        """By server: the noise that it shares with its pool, because all pieces of a row go to one pool."""
+        layout = self._layout
+        noise_bytes = np.zeros(layout.view.count)
+        pools = layout.policy.pools(layout.view)
+        if pools is None or self._is_listed:
+            return noise_bytes
+        servers = np.flatnonzero(layout.view.alive & (pools >= 0))
+        _, pool_of, sizes = np.unique(pools[servers], return_inverse=True, return_counts=True)
+        placed_bytes = np.bincount(self._server_of, layout.used_bytes, layout.view.count)
+        mean_bytes = np.bincount(pool_of, placed_bytes[servers]) / sizes
+        # One piece of each row of an average pool is a ball in a bin.
+        scale = len(servers) / len(sizes) / layout.scheme.width
+        noise_bytes[servers] = (mean_bytes - self._shrink(scale * mean_bytes) / scale)[pool_of]
+        return noise_bytes
+
     def _remove_noise(self, used_bytes: Floats, is_working: Mask) -> Floats:
         """Reduce the scatter that chance explains to that of the real chunks. Listed fills are no matter of chance."""
         view = self._layout.view
@@ -171,14 +188,15 @@ class FillEstimator:
             [np.bincount(domain, room)[domain] for room in (room_bytes, start_room_bytes) for domain in domains]
         )
         kinds = np.unique(traits[servers], axis=0, return_inverse=True)[1].ravel()
+        pool_noise_bytes = self._pool_noise_bytes * (room_bytes > 0)
+        server_bytes = server_bytes - pool_noise_bytes
         real_bytes = server_bytes.copy()
         # A loss leaves some servers with few peers or none, so the mean of a kind has noise too. That of the layout is
         # known from the peers as placed.
         known_bytes = np.zeros(view.count)
         if (is_working != self.is_present).any():
-            known_bytes = np.bincount(self._server_of, self._placed_noise_bytes * is_working, view.count).astype(
-                np.float64
-            )
+            placed_noise_bytes = np.bincount(self._server_of, self._placed_noise_bytes * is_working, view.count)
+            known_bytes = placed_noise_bytes - pool_noise_bytes
         for kind in range(int(kinds.max(initial=-1)) + 1):
             members = servers[kinds == kind]
             real_bytes[members] = self._shrink(server_bytes[members]) - math.fsum(known_bytes[members]) / len(members)
