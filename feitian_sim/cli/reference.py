@@ -202,12 +202,13 @@ def _find_explanations(key: str) -> tuple[Explanation, ...]:
     from feitian_sim.scenario.reference.explain import Explanation
     from feitian_sim.scenario.reference.glossary import list_meanings
 
-    if key.startswith("durability."):
+    if key.startswith("durability.") or " " in key:
         from feitian_sim.experiments.losses.figures import METRICS
 
         for figure in METRICS:
-            if key == figure.name:
-                return (Explanation(key, "a figure of `feitian durability`", figure.unit, "", "", figure.definition),)
+            if key.casefold() in (figure.name, figure.label.casefold()):
+                kind = "a figure of `feitian durability`"
+                return (Explanation(figure.name, kind, figure.unit, "", "", figure.definition),)
     try:
         # `feitian list policies` shows some policies with their kind: "fairness: drf".
         return list_meanings(key.rpartition(": ")[2])

@@ -12,6 +12,7 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.losses.estimator import LossEstimator
+from feitian_sim.experiments.losses.figures import METRICS
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import YEAR, Simulation
 from feitian_sim.kernel.memory_limits import MemoryLimit
@@ -198,6 +199,12 @@ def test_the_target_names_the_cheapest_first(cell: Path):
     assert {row[1] for row in found.plot("pareto").rows} == {"replicas-2", "replicas-3", "rs-4-2"}
     assert found.table.loc["method", "rs-4-2"] in ("counting", "failure biasing")
     assert invoke(["explain", "durability.nines"]) == ExitCode.DONE
+
+
+def test_explain_finds_each_label_of_the_durability_table(capsys: pytest.CaptureFixture[str]):
+    for figure in METRICS:
+        assert invoke(["explain", figure.label]) == ExitCode.DONE
+        assert f"Nothing is called {figure.label!r}" not in capsys.readouterr().out
 
 
 def test_a_wearing_disk_fails_as_often_as_its_renewals(cell: Path):

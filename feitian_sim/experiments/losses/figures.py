@@ -42,8 +42,9 @@ OF_LOSSES = (
 #: The metrics of the simulated runs, or of the probes where failures are rare (:mod:`.repairs`), and of the layout.
 OF_RUNS = (
     Figure(
-        "durability.repair_after_detection_s", "repair time after detection", "s",
-        "Simulated time from the moment at which the master knows of a missing piece until it is restored, on average.",
+        "durability.repair_after_detection_s", "chunk repair after detection, mean", "s",
+        "Simulated time from the moment at which the master knows of a missing piece until it is restored, on average. "
+        "The last piece of a failure waits about twice as long.",
     ),
     Figure("durability.repair_read_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
     Figure(
