@@ -510,3 +510,24 @@ def test_the_chance_by_which_a_cell_gets_more_rows_costs_no_capacity(tmp_path: P
     cell_bytes = np.bincount(layout.policy.pools(layout.view), layout.used_bytes)
     assert cell_bytes.max() / cell_bytes.mean() > 1.025
     assert design.losses.fills.estimate_bytes().max() == pytest.approx(layout.used_bytes.mean(), rel=0.01)
+
+
+def test_the_worst_repair_includes_the_election_of_a_master(tmp_path: Path) -> None:
+    """The election takes about 3 s, which is more than chance adds to any of these short repairs."""
+    cluster = {"racks": 11, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"preset": "ssd-1tb"}}}
+    design = Design(load_scenario(tmp_path, cluster, {"placement": "hdfs", "dataset": {"fill": "2%"}}))
+    names = design.losses.units["disk"].names
+    chosen = time_losses(design, "disk", design.losses.choose_for_times("disk"))
+    every = time_losses(design, "disk", dict.fromkeys(names, 1.0))
+    assert len(chosen) < len(names) / 4
+    assert max(loss.at_risk_s for loss in chosen) == max(loss.at_risk_s for loss in every)
+
+
+@pytest.mark.parametrize("placement", ["node-group", "cell"])
+def test_a_repair_of_heavy_rows_in_fixed_groups_rebuilds_the_real_bytes(tmp_path: Path, placement: str) -> None:
+    """Each machine has 40 % of 2 TB. Chance scatters its 300 rows by 6 %."""
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "2TB"}}}
+    pangu = {"placement": placement, "dataset": {"fill": "40%"}, "max_pieces": 3_600}
+    design = Design(load_scenario(tmp_path, cluster, pangu))
+    losses = time_losses(design, "machine", design.losses.choose_for_times("machine"))
+    assert [loss.rebuilt_bytes for loss in losses] == pytest.approx([0.8e12] * 12, rel=0.03)

@@ -54,6 +54,11 @@ class FillEstimator:
         return self._mapped_bytes is not None
 
     @property
+    def has_disk_groups(self) -> bool:
+        """Whether the policy keeps its chunks in placement groups of disks."""
+        return self._disk_groups is not None
+
+    @property
     def is_proportional(self) -> bool:
         """Whether each disk holds the same share of a dataset of any size, before and after a loss."""
         is_noisy = self._layout.weight == 1 and not self._is_listed and not (self.is_mapped or self.is_backfilling)
