@@ -233,6 +233,16 @@ class CellPlacement(PlacementPolicy):
             raise RuntimeError("CellPlacement.prepare must be called before anything is placed")
         return self._cell
 
+    def list_pairs(self, servers: Ints, max_count: int) -> Ints | None:
+        """Return each of ``servers`` beside each of them in its cell: int64[pairs, 2]. None above ``max_count``."""
+        cells = self.cells[servers]
+        groups = [servers[cells == cell] for cell in np.unique(cells)]
+        if sum(len(members) ** 2 for members in groups) > max_count:
+            return None
+        firsts = [np.repeat(members, len(members)) for members in groups]
+        seconds = [np.tile(members, len(members)) for members in groups]
+        return np.column_stack([np.concatenate(firsts), np.concatenate(seconds)])
+
     def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         """Draw each chunk's next server, or -1 if none fits. ``chosen``: its servers so far, [chunks, replicas]."""
         if not chosen.shape[1]:

@@ -159,6 +159,15 @@ class NodeGroupPlacement(PlacementPolicy):
 
         return draw_again_until(propose, holders, fits)
 
+    def list_pairs(self, servers: Ints, max_count: int) -> Ints | None:
+        """Return each of ``servers`` beside each server of its window: int64[pairs, 2]. None above ``max_count``."""
+        ring, position = self._order()
+        steps = np.arange(1, min(self.machine_window, len(ring) - 1) + 1)
+        if len(servers) * len(steps) > max_count:
+            return None
+        partners = ring[(position[servers, np.newaxis] + steps) % len(ring)]
+        return np.column_stack([np.repeat(servers, len(steps)), partners.ravel()])
+
     def _draw_next_replicas(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         if not chosen.shape[1]:
             return draw_fitting(free, chosen, stream, mask_not_taken)

@@ -142,6 +142,16 @@ def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
     assert max(time_last_machines(loaded, None)) == pytest.approx(max(time_last_machines(loaded, 10**9)), rel=0.05)
 
 
+def test_the_few_partners_of_a_node_group_are_not_crowded_by_chance(tmp_path: Path) -> None:
+    """Each of the 11 sources has about 110 rows. Drawn at random, they would crowd one source, which ends last."""
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
+    pangu = {"replicas": 2, "placement": "node-group", "chunk_size": "16MB", "dataset": {"fill": "10%"}}
+    loaded = load_scenario(tmp_path, cluster, pangu | {"heartbeat": {"timeout": "10s"}})
+    seeded = [load(loaded.origin, seed=seed, lint=False) for seed in range(5)]
+    weighted_s, single_s = (sum(sum(time_last_machines(each, pieces)) for each in seeded) for pieces in (14_400, 10**9))
+    assert weighted_s == pytest.approx(single_s, rel=0.04)
+
+
 def test_the_only_target_in_a_rack_of_two_machines_is_not_crowded_by_chance(tmp_path: Path) -> None:
     cluster = {"racks": 60, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "8TB"}}}
     pangu = {"placement": "hdfs", "dataset": {"fill": "60%"}, "heartbeat": {"timeout": "10s"}}

@@ -106,6 +106,21 @@ def test_placement_groups_get_equal_shares_of_at_least_four_rows():
     assert sorted(np.unique(layout.disks, axis=0, return_counts=True)[1]) == [4] * 72 + [8] * 28
 
 
+@pytest.mark.parametrize("placement", ["node-group", "cell"])
+def test_the_rows_of_two_replicas_are_shared_among_the_partners_as_their_chunks_are(placement: str):
+    """Racks of unequal size give the pairs unequal shares. Chance would scatter the 70 rows of a pair by 12 %."""
+    kinds = [{"name": "small", "racks": 4, "per_rack": 2}, {"name": "large", "racks": 1, "per_rack": 6}]
+    cluster = {"racks": 5, "machines_per_rack": 6, "machine": {"disks": 1}, "machines": kinds}
+    pangu = {"replicas": 2, "placement": placement, "chunk_size": "4MB", "dataset": {"bytes": "4TB", "file_size": "4MB"}}
+
+    def count_chunks_by_pair(max_pieces: int) -> np.ndarray:
+        layout = BatchedRuns(loaded(pangu | {"max_pieces": max_pieces}, cluster=cluster)).layout
+        first, second = layout.disks.T.astype(np.int64)
+        return layout.weight * np.bincount(14 * first + second, minlength=14 * 14)
+
+    assert count_chunks_by_pair(16_000) == pytest.approx(count_chunks_by_pair(10**9), rel=0.08)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("machines", "warns"), [(1, False), (30, True)])
 def test_a_run_says_that_it_is_weighted_and_warns_near_a_loss(machines: int, warns: bool):

@@ -20,10 +20,12 @@ from feitian_sim.pangu.batched.table.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, ROWS_PER_GROUP, fit_to_groups
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import choose_disks, choose_servers, cut, explain_overfull, prepare, round_up
+from feitian_sim.pangu.placement.cell import CellPlacement
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import compute_boundaries
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
 from feitian_sim.pangu.placement.initial_fill import deal_to_groups, weigh_groups_by_fill
+from feitian_sim.pangu.placement.node_group import NodeGroupPlacement
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy
@@ -191,8 +193,7 @@ def _deal_in_turn(policy: PlacementPolicy, view: ClusterView, sizes: Ints, first
     if groups is None or groups.min() < 0 or weigh_groups_by_fill(policy, view) is not None:
         return None
     disks: Numbers = groups[np.arange(first, first + len(sizes)) % len(groups)]
-    added = np.bincount(view.disk_list.server[disks].ravel(), np.repeat(sizes, disks.shape[1]), view.count)
-    return disks if (view.used_bytes + added <= view.capacity_bytes).all() else None
+    return disks if _has_room(view, view.disk_list.server[disks], sizes) else None
 
 
 def find_copyset_policy(policy: PlacementPolicy) -> FixedGroupsPlacement | None:
@@ -224,10 +225,40 @@ def _deal_to_copysets(
     servers = np.empty((len(sizes), sets.shape[1]), dtype=np.int32)
     servers[is_drawn] = copyset_policy.draw_sets(view, view.alive, int(is_drawn.sum()), stream)
     servers[~is_drawn] = deal_to_groups(sets.astype(np.int32), shares, sizes[~is_drawn])
-    added = np.bincount(servers.ravel(), np.repeat(sizes, servers.shape[1]), view.count)
-    if (view.used_bytes + added > view.capacity_bytes).any():
+    if not _has_room(view, servers, sizes):
         return None
     return copyset_policy.shuffle_members(servers.astype(np.int64), stream).astype(np.int32)
+
+
+def _deal_to_pairs(
+    policy: PlacementPolicy, view: ClusterView, sizes: Ints, weight: int, stream: Stream
+) -> Numbers | None:
+    """As :func:`_deal_to_copysets`, for two replicas under a policy that gives each server a few equally likely partners.
+
+    A copy then has only one source, so a repair would wait for the partner to which chance has given the most rows.
+    """
+    if not isinstance(policy, NodeGroupPlacement | CellPlacement) or not policy.overridden.isdisjoint(_PLACING_METHODS):
+        return None
+    free = view.candidates((), int(sizes.max()))
+    pairs = policy.list_pairs(free, max_count=len(sizes) // ROWS_PER_GROUP) if len(free) else None
+    if pairs is None:
+        return None
+    pairs = pairs[policy.satisfied_many(view, pairs) & np.isin(pairs[:, 1], free)].astype(np.int32)
+    partner_counts = np.bincount(pairs[:, 0], minlength=view.count)
+    if not partner_counts[free].all():
+        return None
+    shares = 1 / (len(free) * partner_counts[pairs[:, 0]])
+    is_drawn = np.arange(len(sizes)) % weight == 0
+    servers = np.empty((len(sizes), 2), dtype=np.int32)
+    servers[is_drawn] = pairs[np.searchsorted(np.cumsum(shares)[:-1], stream.uniforms(int(is_drawn.sum())))]
+    servers[~is_drawn] = deal_to_groups(pairs, shares, sizes[~is_drawn])
+    return servers if _has_room(view, servers, sizes) else None
+
+
+def _has_room(view: ClusterView, servers: Ints | Numbers, sizes: Ints) -> bool:
+    """Return whether the ``servers``, [rows, width], have room for pieces of these ``sizes``, [rows]."""
+    added_bytes = np.bincount(servers.ravel(), np.repeat(sizes, servers.shape[1]), view.count)
+    return bool((view.used_bytes + added_bytes <= view.capacity_bytes).all())
 
 
 def _place(
@@ -255,6 +286,8 @@ def _place(
             longest = weight * round_up(longest, config.allocation_unit)
         given: Numbers | None
         on_copysets = _deal_to_copysets(policy, view, longest, weight, stream) if weight > 1 else None
+        if on_copysets is None and weight > 1 and width == 2:
+            on_copysets = _deal_to_pairs(policy, view, longest, weight, stream)
         has_real_scatter &= on_copysets is not None
         if on_copysets is not None:
             servers = on_copysets
