@@ -96,9 +96,13 @@ _UNSAMPLED = (f"pangu.max_pieces={10**9}", f"pangu.request_budget={10**9}")
 _WORST_REPAIR = "design.worst_at_risk_s"
 
 
+class WithheldByRunError(Exception):
+    """A plain run gives no value for a metric, so it cannot judge the table."""
+
+
 @dataclass(kw_only=True)
 class Comparison:
-    """One value of the table, which is None if it is withheld, and the results of plain runs for it."""
+    """One value of the table, which is None if the table or a run withholds it, and the results of plain runs for it."""
 
     policy: str
     quantity: str
@@ -108,10 +112,15 @@ class Comparison:
     #: Returns the result of a plain run, given what is added to the scenario's seed.
     run: Callable[[int], float]
     results: list[float] = field(default_factory=list)
+    withheld_by: str = "the table"
 
     def repeat(self, count: int) -> None:
-        """Add results until there are so many."""
-        self.results += [self.run(offset) for offset in range(len(self.results), count)]
+        """Add results until there are so many, or until a run withholds its result."""
+        try:
+            self.results += [self.run(offset) for offset in range(len(self.results), count)]
+        except WithheldByRunError:
+            self.withheld_by = f"a run (the table gives {self.value})"
+            self.value = None
 
     @property
     def ratio(self) -> float:
@@ -127,7 +136,7 @@ class Comparison:
 
     def __str__(self) -> str:
         if self.value is None:
-            return f"{self.policy}, {self.subject}: withheld"
+            return f"{self.policy}, {self.subject}: withheld by {self.withheld_by}"
         results = ", ".join(f"{result:.4g}" for result in self.results)
         return f"{'WRONG ' * self.is_miss}{self.policy}, {self.subject}: {self.value:.4g}; runs: {results}"
 
@@ -238,8 +247,11 @@ class _PlainRuns:
         return done
 
     def read_metric(self, metric: str, incident: str | None, expected_s: float, offset: int) -> float:
-        """Return a metric of the run with clients."""
-        return self._run_clients(offset, incident, expected_s).record.metrics[metric]
+        """Return a metric of the run with clients. Raises WithheldByRunError."""
+        metrics = self._run_clients(offset, incident, expected_s).record.metrics
+        if metric not in metrics:
+            raise WithheldByRunError(metric)
+        return metrics[metric]
 
     def measure_throughput(self, incident: str | None, expected_s: float, offset: int) -> float:
         """Return the requests a second of the closed workloads: during the repair, if there is a loss."""
@@ -407,6 +419,8 @@ def _is_mark_wrong(table: DesignTable, row: str, comparisons: Sequence[Compariso
     for offset in range(_SEEDS):
         for each in own:
             each.repeat(offset + 1)
+        if any(len(each.results) <= offset for each in own):
+            return False
         best = max((each.results[offset] for each in own if each.policy == best_policy), default=None)
         other = max((each.results[offset] for each in own if each.policy != best_policy), default=None)
         if best is None or other is None or sign * best >= sign * other:
