@@ -33,9 +33,9 @@ from feitian_sim.pangu.batched.table.damage import ContentsOfDisk, LatentDamage
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.missed_losses import MissedLosses
-from feitian_sim.pangu.batched.table.splitting import RowSplitter
+from feitian_sim.pangu.batched.table.splitting import RowSplitter, choose_donor_level
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, PLANNED, READABLE, SILENT, TableCounts
-from feitian_sim.pangu.batched.table.weights import choose_row_multiple, count_repair_rows, splits_lost_rows
+from feitian_sim.pangu.batched.table.weights import choose_row_multiple, count_repair_rows
 from feitian_sim.pangu.batched.table.writes import Ingest
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
@@ -231,12 +231,14 @@ class BatchedCell:
 
     def enable_splitting(self, layout: Layout) -> None:
         """From now on, split the weighted rows of a loss that are too few to time its repair, if the policy allows."""
-        if layout.weight > 1 and splits_lost_rows(layout.policy, self._config):
+        if layout.weight > 1 and (donor_level := choose_donor_level(layout.policy, layout.view, self._config)):
             cluster = self._datacenter.config
             row_multiple = choose_row_multiple(self._config, cluster, layout.policy)
             repair_rows = row_multiple * count_repair_rows(self._config, cluster)
             stream = self._sim.stream("pangu.placement", "", "splits")
-            self._splitter = RowSplitter(self.table, self.view, self.scheduler, stream, repair_rows)
+            self._splitter = RowSplitter(
+                self.table, self.view, self.scheduler, stream, repair_rows=repair_rows, donor_level=donor_level
+            )
 
     def serve_jobs(self, layout: Layout) -> None:
         """Create ``jobs`` and ``files``, through which Fuxi's batched model reads and writes."""

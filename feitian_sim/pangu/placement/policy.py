@@ -150,7 +150,7 @@ class PlacementPolicy(StrictModel):
     computes: ClassVar[bool] = False
     #: Whether chunks stay in fixed groups of servers or disks, such as copysets. If not, the dataset follows the stated
     #: fill of each machine, and the chunks of a weighted row are repaired in parallel. True is the safe default: nothing
-    #: moves that the policy has placed, and repair times err on the long side.
+    #: moves that the policy has placed, and a weighted row is repaired on its own servers.
     has_fixed_groups: ClassVar[bool] = True
     #: Whether it remaps its :meth:`disk_groups` to follow the stated fill of each disk.
     remaps_groups: ClassVar[bool] = False

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from itertools import combinations
 from typing import Any
 
 import numpy as np
@@ -161,9 +162,38 @@ def test_the_rows_that_requests_read_are_spread_over_the_queue(monkeypatch):
     assert positions.mean() == pytest.approx(len(rows) / 2, rel=0.05)
 
 
+MANY_DISKS = {"racks": 24, "machines": 1, "disks": 12, "disk_pieces": 6000}
+
+
 @pytest.mark.slow
-def test_fixed_groups_are_not_split(monkeypatch):
-    cell, first_rows, _ = run_small(monkeypatch, create_scenario(**SMALL, placement="copyset", losses=["r5/m1/d0"]))
+@pytest.mark.parametrize("placement", ["node-group", "cell", "rendezvous"])
+def test_one_of_many_disks_in_fixed_groups_is_repaired_in_the_time_of_its_chunks(placement: str):
+    """Its 300 rows are fewer than the disks and slots of the servers that share its chunks need."""
+    settings = MANY_DISKS | {"placement": placement, "losses": ["r5/m0/d0", "r9/m0/d3", "r20/m0/d5"]}
+    assert measure_risk_s(weight=20, **settings) == pytest.approx(measure_risk_s(weight=1, **settings), rel=0.1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("placement", "level"),
+    [({"kind": "copyset", "scatter_width": 20}, "server"), ("cell", "server"), ("rendezvous", "disk")],
+)
+def test_split_rows_stay_in_the_groups_of_the_policy(monkeypatch, placement: Any, level: str):
+    """The two pieces that a new row has kept share a group with the lost disk, or with its server."""
+    scenario = create_scenario(**MANY_DISKS, weight=20, placement=placement, losses=["r5/m0/d0"])
+    layout = BatchedRuns(scenario).layout
+    unit_of = layout.server_of if level == "server" else np.arange(len(layout.server_of))
+    lost_unit = unit_of[5 * 12]
+    groups = {frozenset(row) for row in unit_of[layout.disks].tolist()}
+    cell, first_rows, _ = run_small(monkeypatch, scenario)
+    new_rows = unit_of[cell.table.arrays.disks[first_rows:]].tolist()
+    assert len(new_rows) > 1000
+    assert all(any(frozenset([lost_unit, *pair]) in groups for pair in combinations(row, 2)) for row in new_rows)
+
+
+@pytest.mark.slow
+def test_the_rows_of_backfills_are_not_split(monkeypatch):
+    cell, first_rows, _ = run_small(monkeypatch, create_scenario(**SMALL, placement="crush", losses=["r5/m1/d0"]))
     assert len(cell.table) == first_rows
 
 

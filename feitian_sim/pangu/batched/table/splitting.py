@@ -4,11 +4,18 @@ Without fixed groups, the chunks of one disk have their other pieces all over th
 stand for that: chance crowds them into some racks, and they cannot fill the slots one by one. So a row gives most of its
 weight to new rows, which miss the same piece. Each takes its other disks from a *donor*: a random row that has this piece
 in the same rack and power domain, and so follows the same policy. Requests still read the original rows.
+
+With fixed groups of servers, the chunks of one disk have their other pieces on all disks of a few servers. Chance would
+crowd its rows on some of those disks. A donor then has its piece on the same server, so the groups stay the same.
+
+With placement groups of disks, each group has a few rows, whose copies would all start at once. A donor then has its
+piece on the same disk. Only the loss of one disk is split, since a machine has a part in too many groups.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from enum import Enum, auto
 from itertools import pairwise
 
 import numpy as np
@@ -19,11 +26,36 @@ from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import DEAD, IDLE, READABLE
 from feitian_sim.pangu.batched.table.weights import MIN_COPIED_ROWS
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.policy import PlacementPolicy
 
 #: A split gives this many times the rows that a repair needs at least. Its last rows still add half their own duration,
 #: which is then 3 % of the repair.
 _SURPLUS = 2
+
+
+class DonorLevel(Enum):
+    """What the piece of a donor has in common with the lost piece."""
+
+    RACK = auto()
+    SERVER = auto()
+    DISK = auto()
+
+
+def choose_donor_level(policy: PlacementPolicy, view: ClusterView, config: PanguConfig) -> DonorLevel | None:
+    """Return the largest unit within which the policy treats all disks alike; None if rows cannot be split.
+
+    Backfills need no split: they copy the chunks of a group one after the other, as a row does.
+    """
+    shares_servers = policy.rule is not None and policy.rule.machine > 1
+    if shares_servers or config.scheme.fewest_fatal == 1 or policy.backfills:
+        return None
+    if not policy.has_fixed_groups:
+        return DonorLevel.RACK
+    if "group_disks" in policy.overridden or policy.disk_groups(view) is not None:
+        return DonorLevel.DISK
+    return None if policy.computes else DonorLevel.SERVER
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,16 +67,27 @@ class Split:
 
 
 class RowSplitter:
-    """Gives each repair at least ``repair_rows`` rows, until the new rows of a run would outnumber the dataset's."""
+    """Gives each repair at least ``repair_rows`` rows, until the new rows of a run would outnumber the dataset's.
+
+    With fixed groups, a repair needs only the share of those rows for the servers that take part in it.
+    """
 
     def __init__(
-        self, table: GroupTable, view: ClusterView, scheduler: Scheduler, stream: Stream, repair_rows: int
+        self,
+        table: GroupTable,
+        view: ClusterView,
+        scheduler: Scheduler,
+        stream: Stream,
+        *,
+        repair_rows: int,
+        donor_level: DonorLevel,
     ) -> None:
         self._table = table
         self._view = view
         self._scheduler = scheduler
         self._stream = stream
         self._repair_rows = repair_rows
+        self._donor_level = donor_level
         self._dataset_rows = len(table)
         self._spare_rows = len(table)
         self._row_bytes = int(table.arrays.weights.max()) * int(table.arrays.lengths[:, 0].max())
@@ -62,10 +105,13 @@ class RowSplitter:
         """
         table = self._table
         arrays = table.arrays
-        missing_count = table.degraded_count + int(arrays.held[arrays.disk_states != READABLE].sum())
-        if not len(rows) or not MIN_COPIED_ROWS <= missing_count // int(arrays.weights[rows].max()) < self._repair_rows:
+        has_lost_several_disks = not self._view.alive[server] and self._view.disks[server] > 1
+        if not len(rows) or (self._donor_level is DonorLevel.DISK and has_lost_several_disks):
             return None
-        max_weight = max(1, missing_count // (_SURPLUS * self._repair_rows))
+        missing_count, repair_rows = self._measure_repair(rows)
+        if not MIN_COPIED_ROWS <= missing_count // int(arrays.weights[rows].max()) < repair_rows:
+            return None
+        max_weight = max(1, missing_count // (_SURPLUS * repair_rows))
         rows = sort_distinct(rows[(arrays.weights[rows] > max_weight) & (arrays.states[rows] == IDLE)])
         if not len(rows):
             return None
@@ -94,6 +140,16 @@ class RowSplitter:
         self._level_disks()
         return Split(new_rows=new_rows, parents=parents)
 
+    def _measure_repair(self, rows: Numbers) -> tuple[int, int]:
+        """Return the missing pieces that compete with those of ``rows`` for servers, and the rows that they all need."""
+        table = self._table
+        arrays = table.arrays
+        if self._donor_level is DonorLevel.RACK:
+            return table.degraded_count + int(arrays.held[arrays.disk_states != READABLE].sum()), self._repair_rows
+        disks = arrays.disks[rows]
+        source_count = len(np.unique(arrays.server_of[disks[arrays.disk_states[disks] == READABLE]]))
+        return table.weigh(rows), self._repair_rows * source_count // int(np.count_nonzero(self._view.disks))
+
     def _find_open_disks(self, server: int) -> Mask:
         """Return whether each disk may hold a piece of a new row: bool[disks + 1]."""
         arrays = self._table.arrays
@@ -101,12 +157,21 @@ class RowSplitter:
         is_open[arrays.server_of == server] = False
         return is_open
 
+    def _find_peers(self, server: int) -> Mask:
+        """Return the servers whose rows are donors, in addition to the lost rows themselves."""
+        view = self._view
+        if self._donor_level is DonorLevel.RACK:
+            is_peer: Mask = (view.rack == view.rack[server]) & (view.power_domain == view.power_domain[server])
+            return is_peer
+        is_peer = np.zeros(view.count, dtype=np.bool_)
+        is_peer[server] = self._donor_level is DonorLevel.SERVER
+        return is_peer
+
     def _draw_disks(self, server: int, rows: Numbers, pieces: Ints, origins: Ints, is_open: Mask) -> Numbers:
         """Return the disks of new rows, [len(origins), width]. Each misses the same piece as its one of ``rows``."""
         arrays = self._table.arrays
-        view = self._view
-        is_peer = (view.rack == view.rack[server]) & (view.power_domain == view.power_domain[server])
-        candidates = sort_distinct(*map(self._table.list_piece_groups, np.flatnonzero(is_peer).tolist()))
+        is_peer = self._find_peers(server)
+        candidates = sort_distinct(rows, *map(self._table.list_piece_groups, np.flatnonzero(is_peer).tolist()))
         candidates = candidates[candidates < self._dataset_rows]
         candidate_disks = arrays.disks[candidates]
         is_on_peer = np.r_[is_peer, False][arrays.server_of[candidate_disks]]
@@ -120,7 +185,11 @@ class RowSplitter:
             # No donor is used twice before all are used once.
             turns, positions = np.divmod(np.arange(len(wanted)), len(donors))
             donors = donors[self._stream.permutation(len(donors))]
-            disks[wanted] = self._rotate_racks(arrays.disks[donors[positions]].astype(np.int32), turns, is_open)
+            disks[wanted] = arrays.disks[donors[positions]]
+            if self._donor_level is DonorLevel.RACK:
+                disks[wanted] = self._rotate_racks(disks[wanted], turns, is_open)
+            elif self._donor_level is DonorLevel.SERVER:
+                disks[wanted] = self._rotate_disks(disks[wanted], turns, is_open)
             disks[wanted, piece] = arrays.disks[rows[origins[wanted]], piece]
         return disks
 
@@ -141,6 +210,22 @@ class RowSplitter:
             rows, pieces = np.nonzero(ranks[disks] >= 0)
             old_disks = disks[rows, pieces]
             rotated[rows, pieces] = racks[(ranks[old_disks] + turns[rows]) % len(racks), columns[old_disks]]
+        return rotated
+
+    def _rotate_disks(self, disks: Numbers, turns: Ints, is_open: Mask) -> Numbers:
+        """Move each row of ``disks`` on by its ``turns`` among the equal disks of each of its servers."""
+        arrays = self._table.arrays
+        rotated = disks.copy()
+        room_bytes = self._scheduler.copies.room_bytes
+        first_disks = self._table.first_disk
+        for server in np.unique(arrays.server_of[disks[is_open[disks]]]).tolist():
+            own = np.arange(first_disks[server], first_disks[server + 1])
+            own = own[is_open[own] & (arrays.held[own] > 0)]
+            for size_bytes in np.unique(room_bytes[own]).tolist():
+                equal = own[room_bytes[own] == size_bytes]
+                rows, pieces = np.nonzero(np.isin(disks, equal))
+                ranks = np.searchsorted(equal, disks[rows, pieces])
+                rotated[rows, pieces] = equal[(ranks + turns[rows]) % len(equal)]
         return rotated
 
     def _group_alike_racks(self, is_open: Mask) -> list[Ints]:

@@ -65,12 +65,6 @@ def multiply_pieces(config: PanguConfig, cluster: ClusterConfig, policy: Placeme
     return max(pieces, min(choose_row_multiple(config, cluster, policy) * pieces, _OF_RUN))
 
 
-def splits_lost_rows(policy: PlacementPolicy, config: PanguConfig) -> bool:
-    """Return whether the rows of a loss can be split: a chunk could as well be on any other server of the same rack."""
-    shares_servers = policy.rule is not None and policy.rule.machine > 1
-    return not policy.has_fixed_groups and not shares_servers and config.scheme.fewest_fatal > 1
-
-
 def _count_rows(config: PanguConfig, kinds: list[tuple[MachineConfig, int]]) -> int:
     throttle = Throttle.for_kinds(config.repair, kinds, config.scheme.repair_read_count)
     return _WAVES * throttle.count_copies(config.scheme.data_count)
