@@ -243,7 +243,7 @@ def _deal_to_pairs(
     pairs = policy.list_pairs(free, max_count=len(sizes) // ROWS_PER_GROUP) if len(free) else None
     if pairs is None:
         return None
-    pairs = pairs[policy.satisfied_many(view, pairs) & np.isin(pairs[:, 1], free)].astype(np.int32)
+    pairs = pairs[policy.satisfied_many(view, pairs) & np.isin(pairs[:, 1], free)]
     partner_counts = np.bincount(pairs[:, 0], minlength=view.count)
     if not partner_counts[free].all():
         return None
@@ -251,7 +251,7 @@ def _deal_to_pairs(
     is_drawn = np.arange(len(sizes)) % weight == 0
     servers = np.empty((len(sizes), 2), dtype=np.int32)
     servers[is_drawn] = pairs[np.searchsorted(np.cumsum(shares)[:-1], stream.uniforms(int(is_drawn.sum())))]
-    servers[~is_drawn] = deal_to_groups(pairs, shares, sizes[~is_drawn])
+    servers[~is_drawn] = deal_to_groups(pairs.astype(np.int32), shares, sizes[~is_drawn])
     return servers if _has_room(view, servers, sizes) else None
 
 

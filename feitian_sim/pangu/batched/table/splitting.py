@@ -215,17 +215,21 @@ class RowSplitter:
     def _rotate_disks(self, disks: Numbers, turns: Ints, is_open: Mask) -> Numbers:
         """Move each row of ``disks`` on by its ``turns`` among the equal disks of each of its servers."""
         arrays = self._table.arrays
+        usable = np.flatnonzero(is_open & (arrays.held > 0))
+        keys = np.column_stack([arrays.server_of[usable], self._scheduler.copies.room_bytes[usable]])
+        # In this order, the equal disks of a server follow each other.
+        order = np.lexsort(keys.T[::-1])
+        usable = usable[order]
+        is_first = np.r_[True, np.diff(keys[order], axis=0).any(axis=1)]
+        kinds = np.cumsum(is_first) - 1
+        starts = np.flatnonzero(is_first)[kinds]
+        sizes = np.bincount(kinds)[kinds]
+        positions = np.full(len(is_open), -1)
+        positions[usable] = np.arange(len(usable))
+        rows, pieces = np.nonzero(positions[disks] >= 0)
+        old = positions[disks[rows, pieces]]
         rotated = disks.copy()
-        room_bytes = self._scheduler.copies.room_bytes
-        first_disks = self._table.first_disk
-        for server in np.unique(arrays.server_of[disks[is_open[disks]]]).tolist():
-            own = np.arange(first_disks[server], first_disks[server + 1])
-            own = own[is_open[own] & (arrays.held[own] > 0)]
-            for size_bytes in np.unique(room_bytes[own]).tolist():
-                equal = own[room_bytes[own] == size_bytes]
-                rows, pieces = np.nonzero(np.isin(disks, equal))
-                ranks = np.searchsorted(equal, disks[rows, pieces])
-                rotated[rows, pieces] = equal[(ranks + turns[rows]) % len(equal)]
+        rotated[rows, pieces] = usable[starts[old] + (old - starts[old] + turns[rows]) % sizes[old]]
         return rotated
 
     def _group_alike_racks(self, is_open: Mask) -> list[Ints]:
