@@ -7,7 +7,7 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import pandas as pd
 from pydantic import ValidationError
@@ -66,7 +66,6 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, enable_announcements, get_trust_level, use_trust
 
 AnyResults = Results | ComparisonResults | DesignResults | DurabilityResults | SensitivityResults
-_R = TypeVar("_R", bound=AnyResults)
 #: By the name of the kind of study.
 RESULT_TYPES: dict[str, type[AnyResults]] = {
     "run": Results, "sweep": Results, "compare": ComparisonResults,
@@ -124,7 +123,7 @@ def _warn(result: StudyResult[Any], stacklevel: int) -> StudyResult[Any]:
     return result
 
 
-def _open(results_type: type[_R], result: StudyResult[Any], call: Call) -> _R:
+def _open[R: AnyResults](results_type: type[R], result: StudyResult[Any], call: Call) -> R:
     results = results_type(result.directory)
     results.session_classes = call.classes
     return results

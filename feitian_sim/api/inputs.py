@@ -13,7 +13,7 @@ from decimal import Decimal
 from enum import Enum
 from numbers import Real
 from pathlib import Path
-from typing import Any, SupportsIndex, TypeAlias
+from typing import Any, SupportsIndex
 
 import numpy as np
 import pandas as pd
@@ -26,12 +26,12 @@ from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH
 from feitian_sim.trust import enable_announcements
 
-PathLike: TypeAlias = str | os.PathLike[str]
-ScenarioLike: TypeAlias = PathLike | Mapping[str, Any]
-Overrides: TypeAlias = "Mapping[str, Any] | pd.Series[Any] | Iterable[str] | None"
-Vary: TypeAlias = Mapping[str, Iterable[Any]]
-Points: TypeAlias = pd.DataFrame | Vary | Iterable[Mapping[str, Any]]
-Integer: TypeAlias = SupportsIndex
+type PathLike = str | os.PathLike[str]
+type ScenarioLike = PathLike | Mapping[str, Any]
+type Overrides = Mapping[str, Any] | pd.Series[Any] | Iterable[str] | None
+type Vary = Mapping[str, Iterable[Any]]
+type Points = pd.DataFrame | Vary | Iterable[Mapping[str, Any]]
+type Integer = SupportsIndex
 
 #: Above this, a float is whole only because it has no digits left for a fraction.
 _MAX_EXACT = 2**53

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
-from typing import Any, ClassVar, Literal, TypeVar
+from typing import Any, ClassVar, Literal
 
 from feitian_sim.kernel import InvariantError
 
@@ -20,10 +20,9 @@ When = Literal["always", "end", "liveness"]
 Handler = Callable[[int, Any], None]
 #: The id of the invariant that a failed ``assert`` in a user's code violates. Its name is the file and the line.
 ASSERTION = "assertion"
-Method = TypeVar("Method", bound=Callable[[Any, int, Any], None])
 
 
-def on(*kinds: str) -> Callable[[Method], Method]:
+def on[Method: Callable[[Any, int, Any], None]](*kinds: str) -> Callable[[Method], Method]:
     """Marks a method of an invariant as the handler of these kinds of facts."""
 
     def mark(method: Method) -> Method:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from operator import attrgetter
 from time import monotonic
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 
@@ -24,7 +24,6 @@ _COMPILING_NOTE = (
     "this takes up to a minute, once for this installation"
 )
 _COMPILING = "compiling (first use only)"
-_P = TypeVar("_P")
 
 
 @contextmanager
@@ -69,9 +68,9 @@ def _get_start_s() -> float:
 
 
 @contextmanager
-def open_progress_listener(
-    quiet: bool, describe: Callable[[_P], tuple[float, str]], first_step: str, every_s: float = _LINE_EVERY_S
-) -> Iterator[Callable[[_P], None] | None]:
+def open_progress_listener[P](
+    quiet: bool, describe: Callable[[P], tuple[float, str]], first_step: str, every_s: float = _LINE_EVERY_S
+) -> Iterator[Callable[[P], None] | None]:
     """Yield a listener that shows progress while the block runs, or None with ``quiet``.
 
     ``describe`` returns the fraction done and a label. Without a terminal, lines are at least ``every_s`` apart.
@@ -81,7 +80,7 @@ def open_progress_listener(
     last_s = monotonic()
     is_terminal = has_terminal()
 
-    def show(progress: _P) -> None:
+    def show(progress: P) -> None:
         nonlocal last_s
         if message := getattr(progress, "message", ""):
             print_message(message)

@@ -90,7 +90,7 @@ def report_damaged_results(folders: Sequence[Path]) -> Iterator[None]:
 
     try:
         yield
-    except (FeitianError, click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError, MemoryError):
+    except FeitianError, click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError, MemoryError:
         raise
     except Exception as error:
         if any(frame.f_globals.get("__name__") in _SIMULATING for frame, _ in traceback.walk_tb(error.__traceback__)):

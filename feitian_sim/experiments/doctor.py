@@ -16,7 +16,7 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.jit.compiled import find_cache_folder
 
 #: The oldest version that the project's metadata allows.
-_OLDEST_PYTHON = (3, 11)
+_OLDEST_PYTHON = (3, 15)
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ def examine(results: Path, data_dirs: Iterable[Path]) -> list[Check]:
 
 def _check_python() -> Check:
     python_version = ".".join(map(str, sys.version_info[:3]))
-    return Check("Python", sys.version_info >= _OLDEST_PYTHON, python_version, "install Python 3.11 or newer")
+    return Check("Python", sys.version_info >= _OLDEST_PYTHON, python_version, "install Python 3.15")
 
 
 def _check_packages() -> list[Check]:

@@ -43,7 +43,7 @@ class ShippedScenario:
         try:
             text = "".join(_SUMMARY_KEYS.findall(self.path.read_text(encoding="utf-8-sig") + "\n"))
             keys = YAML(typ="safe", pure=True).load(text) or {}
-        except (OSError, UnicodeDecodeError, YAMLError):
+        except OSError, UnicodeDecodeError, YAMLError:
             return f"(cannot be read: see feitian lint {self.path})"
         return " ".join(str(keys.get("question") or keys.get("description") or "").split())
 

@@ -7,9 +7,6 @@ multiply until one of the faults ends.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Generic, TypeVar
-
-V = TypeVar("V")
 
 
 class Holds:
@@ -38,7 +35,7 @@ class Holds:
         return self._counts.get((what, name), 0)
 
 
-class Stack(Generic[V]):
+class Stack[V]:
     """The active fault values (such as slowdown factors) for each named part, in the order they were added."""
 
     __slots__ = ("_values",)

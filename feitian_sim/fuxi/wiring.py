@@ -208,7 +208,7 @@ class FuxiCell:
         if self._pangu is not None and self.config.packages:
             self._sim.process(self._upload(self._pangu))
 
-    def _upload(self, pangu: PanguCell) -> Generator[Any, Any, None]:
+    def _upload(self, pangu: PanguCell) -> Generator[Any, Any]:
         """Put the declared packages into Pangu, as an operator would."""
         client = pangu.client(self._datacenter.setup_machine, "fuxi.packages")
         for name, package in self.config.packages.items():

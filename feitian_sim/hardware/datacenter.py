@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from itertools import groupby
-from typing import TypeVar
 
 from feitian_sim.hardware.accounts import keep_account
 from feitian_sim.hardware.config import ClusterConfig
@@ -27,8 +26,6 @@ from feitian_sim.hardware.network.transfer_meter import TransferMeter
 from feitian_sim.hardware.power.energy import EnergyAccount
 from feitian_sim.hardware.variation import Variation
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
-
-Part = TypeVar("Part")
 
 
 class NoSuchHardware(SimulatedError):
@@ -203,7 +200,7 @@ class DataCenter:
             self.sim.emit(EnergyUsed(part, joules))
 
 
-def _look_up(parts: Mapping[str, Part], what: str, name: str) -> Part:
+def _look_up[Part](parts: Mapping[str, Part], what: str, name: str) -> Part:
     part = parts.get(name)
     if part is None:
         raise NoSuchHardware(f"no {what} is called {name!r} (from {next(iter(parts), 'none')} on)")

@@ -7,15 +7,13 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.machine import Machine
 
-T = TypeVar("T")
 
-
-def spread_over_racks(
+def spread_over_racks[T](
     racks: Sequence[Sequence[T]], count: int, place: int = 0, zones: Sequence[int] = ()
 ) -> tuple[T, ...]:
     """Up to ``count`` distinct machines: round robin over the zones, and within a zone over its racks.
@@ -30,7 +28,7 @@ def spread_over_racks(
     return tuple(_interleave([_interleave(inside) for inside in by_zone.values()])[:count])
 
 
-def place_leader_first(
+def place_leader_first[T](
     servers: Sequence[T], allowed: Collection[T], *, racks: Sequence[Sequence[T]], place: int, zones: Sequence[int]
 ) -> tuple[T, ...]:
     """Return ``servers`` with an ``allowed`` machine first; unchanged if ``racks`` have none.
@@ -52,7 +50,7 @@ def place_leader_first(
     return (leader, *(server for server in servers if server != replaced))
 
 
-def _interleave(groups: Sequence[Sequence[T]]) -> list[T]:
+def _interleave[T](groups: Sequence[Sequence[T]]) -> list[T]:
     """The first item of each group, then the second of each that has one, and so on."""
     return [group[turn] for turn in range(max(map(len, groups), default=0)) for group in groups if turn < len(group)]
 

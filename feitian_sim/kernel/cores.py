@@ -13,7 +13,7 @@ from feitian_sim.kernel.cgroups import list_cgroup_folders
 def count_usable_cores(root: Path = Path("/")) -> int:
     """Return the cores that the CPU affinity and the quotas of the cgroups allow; a part of a core counts as one.
 
-    Python's own ``PYTHON_CPU_COUNT`` takes precedence, as in ``os.process_cpu_count`` of Python 3.13. ``root`` is the
+    Python's own ``PYTHON_CPU_COUNT`` takes precedence, as in ``os.process_cpu_count``. ``root`` is the
     folder that holds ``proc`` and ``sys``.
     """
     if (stated := os.environ.get("PYTHON_CPU_COUNT", "")).isdecimal():

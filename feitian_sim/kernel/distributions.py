@@ -11,7 +11,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from functools import cached_property
 from itertools import pairwise
-from typing import Annotated, Any, Generic, Literal, TypeVar
+from typing import Annotated, Any, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -26,7 +26,6 @@ from feitian_sim.kernel.units import SECOND
 
 FloatArray = npt.NDArray[np.float64]
 IntArray = npt.NDArray[np.int64]
-Q = TypeVar("Q", bound=int)
 _BISECTIONS = 50
 _NEARLY_ALL = 0.999
 #: With heavier tails than these, extreme draws overflow.
@@ -65,7 +64,7 @@ class Distribution(StrictModel, OneValue):
         return self.quantiles(stream.uniforms(count)).astype(np.int64)
 
 
-class Constant(Distribution, Generic[Q]):
+class Constant[Q: int](Distribution):
     """Constant: always the same value."""
 
     kind: Literal["constant"] = "constant"
@@ -84,7 +83,7 @@ class Constant(Distribution, Generic[Q]):
         return float(self.value)
 
 
-class Uniform(Distribution, Generic[Q]):
+class Uniform[Q: int](Distribution):
     """Uniform distribution: any value between two bounds, each equally likely."""
 
     kind: Literal["uniform"]
@@ -112,7 +111,7 @@ class Uniform(Distribution, Generic[Q]):
         return (float(self.low) + float(self.high)) / 2
 
 
-class Exponential(Distribution, Generic[Q]):
+class Exponential[Q: int](Distribution):
     """Exponential distribution, memoryless, with a given mean: -mean ln(1 - u)."""
 
     kind: Literal["exponential"]
@@ -131,7 +130,7 @@ class Exponential(Distribution, Generic[Q]):
         return float(self.mean)
 
 
-class Weibull(Distribution, Generic[Q]):
+class Weibull[Q: int](Distribution):
     """Weibull distribution, failures early (shape < 1) or late (shape > 1): scale (-ln(1 - u))^(1/shape)."""
 
     kind: Literal["weibull"]
@@ -149,7 +148,7 @@ class Weibull(Distribution, Generic[Q]):
         return float(self.scale) * gamma(1.0 + 1.0 / self.shape)
 
 
-class LogNormal(Distribution, Generic[Q]):
+class LogNormal[Q: int](Distribution):
     """Log-normal distribution, the exponential of a normal one: median e^(sigma z)."""
 
     kind: Literal["lognormal"]
@@ -165,7 +164,7 @@ class LogNormal(Distribution, Generic[Q]):
         return float(self.median) * portable_math.exp(self.sigma * self.sigma / 2)
 
 
-class Pareto(Distribution, Generic[Q]):
+class Pareto[Q: int](Distribution):
     """Pareto distribution, with a heavy tail: minimum (1 - u)^(-1/shape), cut at ``maximum`` when given."""
 
     kind: Literal["pareto"]
@@ -190,7 +189,7 @@ class Pareto(Distribution, Generic[Q]):
         return (low * shape - tail) / (shape - 1)
 
 
-class Empirical(Distribution, Generic[Q]):
+class Empirical[Q: int](Distribution):
     """Empirical distribution: a list of measured values, each with its weight."""
 
     kind: Literal["empirical"]
@@ -221,7 +220,7 @@ class Empirical(Distribution, Generic[Q]):
         return total / sum_sequentially(weights)
 
 
-class Histogram(Distribution, Generic[Q]):
+class Histogram[Q: int](Distribution):
     """Histogram distribution: a weighted mixture of uniform distributions on adjacent intervals."""
 
     kind: Literal["histogram"]

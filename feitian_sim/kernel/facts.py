@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import fields
 from hashlib import blake2b
-from typing import Any, ClassVar, TypeVar, dataclass_transform
+from typing import Any, ClassVar, dataclass_transform
 
 from feitian_sim.kernel.record import build_values_reader, record
 
@@ -32,12 +32,11 @@ class Fact:
     line: ClassVar[Callable[[Fact], str]]
 
 
-F = TypeVar("F", bound=Fact)
 Subscriber = Callable[[int, Any], None]
 
 
 @dataclass_transform(frozen_default=True)
-def fact(
+def fact[F: Fact](
     kind: str, *, canonical: bool = True, detail: bool = False, due_to: str = "", is_root: bool = False
 ) -> Callable[[type[F]], type[F]]:
     """Turn a class of annotated fields into a fact of ``kind`` (``"part.past_participle"``): frozen and slotted.

@@ -15,13 +15,11 @@ import math
 from collections.abc import Iterable
 from functools import reduce
 from operator import add
-from typing import TypeVar
 
 import numpy as np
 import numpy.typing as npt
 
 FloatArray = npt.NDArray[np.float64]
-_Real = TypeVar("_Real", float, FloatArray)
 
 #: ln 2 in two parts: the first has trailing zero bits, so that a multiple of it is exact.
 _LN2_HI = 6.93147180369123816490e-01
@@ -35,7 +33,7 @@ _EXP_SERIES = tuple(float(term) for term in range(16, 0, -1))
 
 
 def sum_sequentially(values: Iterable[float]) -> float:
-    """Sum from left to right. Python's ``sum`` of floats is compensated from version 3.12 on, which gives other bits."""
+    """Sum from left to right. Python's ``sum`` of floats is compensated, so its bits differ from those of a loop."""
     return reduce(add, values, 0.0)
 
 
@@ -118,7 +116,7 @@ def normal_tail_logs(values: FloatArray) -> FloatArray:
     return np.where(values >= 0, upper, logs(1.0 - exps(upper)))
 
 
-def _log_core(mantissa: _Real, exponent: _Real) -> _Real:
+def _log_core[Real: (float, FloatArray)](mantissa: Real, exponent: Real) -> Real:
     ratio = (mantissa - 1.0) / (mantissa + 1.0)
     square = ratio * ratio
     series = square * 0.0 + _LOG_SERIES[0]
@@ -127,7 +125,7 @@ def _log_core(mantissa: _Real, exponent: _Real) -> _Real:
     return exponent * _LN2_HI + (2.0 * ratio * series + exponent * _LN2_LO)
 
 
-def _evaluate_exp_series(value: _Real, power: _Real) -> _Real:
+def _evaluate_exp_series[Real: (float, FloatArray)](value: Real, power: Real) -> Real:
     rest = (value - power * _LN2_HI) - power * _LN2_LO
     series = rest * 0.0 + 1.0
     for divisor in _EXP_SERIES:
@@ -135,7 +133,7 @@ def _evaluate_exp_series(value: _Real, power: _Real) -> _Real:
     return series
 
 
-def _evaluate_rational(value: _Real, top: tuple[float, ...], bottom: tuple[float, ...]) -> _Real:
+def _evaluate_rational[Real: (float, FloatArray)](value: Real, top: tuple[float, ...], bottom: tuple[float, ...]) -> Real:
     numerator = value * 0.0 + top[-1]
     for coefficient in top[-2::-1]:
         numerator = numerator * value + coefficient

@@ -12,13 +12,12 @@ from array import array
 from collections.abc import MutableSequence, Sequence
 from functools import lru_cache
 from hashlib import blake2b
-from typing import Any, TypeVar
+from typing import Any
 
 import numpy as np
 import numpy.typing as npt
 
 FloatArray = npt.NDArray[np.float64]
-T = TypeVar("T")
 
 #: 2**-53: the spacing of doubles just below one.
 _SPACING = 1.1102230246251565e-16
@@ -141,7 +140,7 @@ class Stream:
             raise ValueError(f"an integer below {limit} cannot be drawn")
         return int(self.uniform() * limit)
 
-    def choice(self, options: Sequence[T] | npt.NDArray[Any]) -> T:
+    def choice[T](self, options: Sequence[T] | npt.NDArray[Any]) -> T:
         """One of ``options``, each equally likely."""
         chosen: T = options[self.integer(len(options))]
         return chosen
@@ -150,7 +149,7 @@ class Stream:
         """Return a random permutation of 0..count-1; consumes ``count`` draws."""
         return np.argsort(self.uniforms(count), kind="stable")
 
-    def shuffle(self, items: MutableSequence[T]) -> None:
+    def shuffle[T](self, items: MutableSequence[T]) -> None:
         """Put ``items`` in random order, in place; spends one draw per item."""
         if len(items) <= _FEW:
             # The same as permutation(): a stable sort by as many draws.

@@ -13,13 +13,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import MISSING, FrozenInstanceError, dataclass, fields
 from operator import attrgetter
-from typing import Any, NoReturn, TypeVar, dataclass_transform
-
-C = TypeVar("C")
+from typing import Any, NoReturn, dataclass_transform
 
 
 @dataclass_transform(frozen_default=True)
-def record(cls: type[C]) -> type[C]:
+def record[C](cls: type[C]) -> type[C]:
     """Turn a class of annotated fields into a frozen, slotted data class. Defaults are values, never factories."""
     built: Any = dataclass(init=False, repr=False, eq=False, slots=True)(cls)
     assert not hasattr(built, "__post_init__"), f"{cls.__name__} is made in one step"

@@ -22,7 +22,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import lru_cache
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 import simpy
 from simpy.core import EmptySchedule, StopSimulation
@@ -41,9 +41,6 @@ from feitian_sim.kernel.tracing.event_names import build_event_name
 from feitian_sim.kernel.tracing.event_trace import EventHash, EventRecorder, Note
 from feitian_sim.kernel.units import format_duration
 
-_Fields = ParamSpec("_Fields")
-C = TypeVar("C", bound=Callable[..., object])
-R = TypeVar("R")
 #: Priority of an event that runs after all of its instant that are queued already: for work done once per instant.
 LATE = 2
 #: Events between two checks of the queue's bucket widths.
@@ -374,7 +371,7 @@ class Simulation(simpy.Environment):
         """Publish a fact at the current simulated time."""
         self.facts.emit_at(self.now, item)
 
-    def trace(self, fact_class: Callable[_Fields, Fact], *args: _Fields.args, **fields: _Fields.kwargs) -> None:
+    def trace[**Fields](self, fact_class: Callable[Fields, Fact], *args: Fields.args, **fields: Fields.kwargs) -> None:
         """Publish a fact of this class, built only if it has a subscriber. In hot paths check ``facts.wants``."""
         if self.facts.wants(fact_class):  # type: ignore[arg-type]
             self.emit(fact_class(*args, **fields))
@@ -498,15 +495,15 @@ class Simulation(simpy.Environment):
 
     # Causes: these methods do nothing in a run that does not record causes (:mod:`.tracing.causes`)
 
-    def wrap_continuation(self, callback: C) -> C:
+    def wrap_continuation[C: Callable[..., object]](self, callback: C) -> C:
         """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""
         return callback
 
-    def mark_queued(self, callback: C) -> C:
+    def mark_queued[C: Callable[..., object]](self, callback: C) -> C:
         """Wrap the callback so that causal tracing records it as queued behind other work from now on."""
         return callback
 
-    def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
+    def on_behalf[R](self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
         """Call ``callback(*args)`` now, tracing it as work that was enqueued when ``state`` started."""
         return callback(*args)
 

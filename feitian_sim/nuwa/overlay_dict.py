@@ -6,7 +6,7 @@ A tree has tens of thousands of nodes, and a change touches only a few of them.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Generic, Protocol, Self, TypeVar
+from typing import Protocol, Self
 
 
 class Copied(Protocol):
@@ -17,11 +17,7 @@ class Copied(Protocol):
         ...
 
 
-Key = TypeVar("Key")
-Value = TypeVar("Value", bound=Copied)
-
-
-class OverlayDict(dict[Key, Value], Generic[Key, Value]):
+class OverlayDict[Key, Value: Copied](dict[Key, Value]):
     """A view of ``origin`` that copies values on access, so changes do not affect the original.
 
     It stores only the values accessed so far, so iteration and ``len`` are not supported.

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, ClassVar, Self, cast, overload
 
 import numpy as np
 import numpy.typing as npt
 
 _FORMATS = {"int": np.int64, "float": np.float64, "bool": np.bool_}
-RecordT = TypeVar("RecordT", bound="Record")
 
 if TYPE_CHECKING:
 
-    class Rows(Generic[RecordT]):
+    class Rows[RecordT: "Record"]:
         """A structured array: an integer selects a record, and the name of a field a column."""
 
         @overload

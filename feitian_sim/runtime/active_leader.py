@@ -7,7 +7,7 @@ check whether a heartbeat would certainly arrive.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.runtime.elected_server import ElectedServer
@@ -21,10 +21,7 @@ class Numbered(Protocol):
         """Epoch of the leader, which grows with each new one."""
 
 
-Term = TypeVar("Term", bound=Numbered)
-
-
-class ActiveLeader(Generic[Term]):
+class ActiveLeader[Term: Numbered]:
     """The active leader among the servers of one service."""
 
     def __init__(self, datacenter: DataCenter, servers: Sequence[ElectedServer[Term]]) -> None:
@@ -67,5 +64,5 @@ class ActiveLeader(Generic[Term]):
         """Record that a server's last elided heartbeat arrived at ``at_ns``."""
 
 
-def _get_epoch(server: ElectedServer[Term]) -> int:
+def _get_epoch[Term: Numbered](server: ElectedServer[Term]) -> int:
     return server.term.epoch if server.term is not None else 0

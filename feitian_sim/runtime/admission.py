@@ -13,7 +13,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Annotated, Any, Generic, Literal, Self, TypeVar
+from typing import Annotated, Any, Literal, Self
 
 from pydantic import Field, model_validator
 
@@ -25,7 +25,6 @@ from feitian_sim.kernel.settings.types import Duration, StrictModel, WithOwnPoli
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 
-Item = TypeVar("Item")
 #: Why a request was not served. Only with ``expired`` has the caller given up; the others need an error reply.
 Reason = Literal["expired", "predicted", "full", "codel", "policy"]
 _NEVER = 1 << 62
@@ -112,7 +111,7 @@ class HandlerAdmissionConfig(AdmissionConfig):
 
 
 @dataclass(slots=True, eq=False)
-class Waiting(Generic[Item]):
+class Waiting[Item]:
     """A request in a queue. Times are simulated nanoseconds since the start of the run."""
 
     #: The server's own record of the request.
@@ -145,7 +144,7 @@ class AdmissionPolicy:
         return True
 
 
-class AdmissionQueue(Generic[Item]):
+class AdmissionQueue[Item]:
     """The requests that found no free thread. Each leaves once: through :meth:`pop`, or by ``drop(item, reason)``.
 
     There are no timers: waits and deadlines are checked when a request arrives or a thread becomes free.
@@ -270,7 +269,7 @@ class AdmissionQueue(Generic[Item]):
         )
 
 
-class Admission(Generic[Item]):
+class Admission[Item]:
     """``threads`` threads behind an admission queue. Each request gets ``start(item)`` or ``reject(item, reason)``.
 
     The server calls :meth:`finish` once for each started request. ``meter`` follows the number of busy threads.
@@ -317,7 +316,9 @@ class Admission(Generic[Item]):
             self._meter.change(by)
 
 
-def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]) -> AdmissionQueue[Item]:
+def queue_for[Item](
+    sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]
+) -> AdmissionQueue[Item]:
     """Return a server's queue, with a new object of the user's policy if ``config`` names one."""
     return AdmissionQueue(config, drop, config.create_own_policy())
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.kernel import ScenarioError
@@ -16,7 +16,6 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.roster import KnownRoster, Roster
 from feitian_sim.runtime.subsystem import Layout, Subsystem, resolve_reference
 
-T = TypeVar("T")
 #: ``vacate(operator, machine, returns_to_service, done)``: drain a machine's process, or return it to service;
 #: then call ``done``.
 Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
@@ -125,14 +124,14 @@ class CellContext:
 
     # For builders
 
-    def cell(self, kind: type[T]) -> T:
+    def cell[T](self, kind: type[T]) -> T:
         """Return the already built subsystem of class ``kind``. Raises ScenarioError if there is none."""
         found = self.find(kind)
         if found is None:
             raise ScenarioError(f"there is no {kind.__name__}: add its section to the scenario")
         return found
 
-    def find(self, kind: type[T]) -> T | None:
+    def find[T](self, kind: type[T]) -> T | None:
         """Return the already built subsystem of class ``kind``, or None if there is none."""
         found: T | None = self.cells.get(kind)
         return found
@@ -150,7 +149,7 @@ class CellContext:
         """The machines on which a role runs, as its subsystem declares."""
         return self._machines[role]
 
-    def servers(
+    def servers[T](
         self,
         role: str,
         make: Callable[[Machine, int], T],

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from feitian_sim.kuafu import IncomingCall, Need
 from feitian_sim.nuwa.client import NuwaClient
@@ -17,12 +16,11 @@ from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import Candidacy, LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 
-Term = TypeVar("Term")
 #: Upper bound on the number of terms of one candidate.
 _TERMS = 1 << 16
 
 
-class ElectedServer(ABC, Generic[Term]):
+class ElectedServer[Term](ABC):
     """One process of a service that elects a leader, across all its restarts.
 
     ``rejection`` is the error code with which it rejects requests while it is not the leader.
@@ -140,8 +138,8 @@ class ElectedServer(ABC, Generic[Term]):
     def on_elected(self) -> None:
         """Handle winning the election: recover the state, set :attr:`term`, then call :meth:`announce`."""
 
-    def on_deposed(self) -> None:
+    def on_deposed(self) -> None:  # noqa: B027 (optional hook)
         """Handle losing the leadership: stop any remaining leader-only work, as another server may be elected."""
 
-    def on_term_ended(self, term: Term) -> None:
+    def on_term_ended(self, term: Term) -> None:  # noqa: B027 (optional hook)
         """End the in-flight work of ``term`` after the server was deposed or died."""

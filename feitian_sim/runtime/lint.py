@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Position, Problem
@@ -21,7 +21,6 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
     from feitian_sim.kuafu.config import KuafuConfig
 
-_Config = TypeVar("_Config")
 
 #: Keys and list indices from the top of a scenario down to one value.
 KeyPath = tuple[str | int, ...]
@@ -68,7 +67,7 @@ class LintContext(Protocol):
     def duration(self) -> int:
         """The duration of a run, in nanoseconds."""
 
-    def find_config(self, model: type[_Config]) -> _Config | None:
+    def find_config[Config](self, model: type[Config]) -> Config | None:
         """The section of this type; None if the scenario has none."""
 
     def get_sections(self) -> Mapping[str, Any]:

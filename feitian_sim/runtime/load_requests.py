@@ -76,7 +76,9 @@ class LoadRequests:
                 return {}
             keep = peek(columns, "load") != ""
             if is_setup is not None:
-                keep &= ~np.fromiter(map(is_setup, peek(columns, "load"), peek(columns, op)), np.bool_, len(keep))
+                keep &= ~np.fromiter(
+                    map(is_setup, peek(columns, "load"), peek(columns, op), strict=True), np.bool_, len(keep)
+                )
             return select(columns, keep)
 
         ended = select_user_requests(tables.select_after_warmup(kind), op_column)

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, TypeVar
+from typing import Any
 
 from feitian_sim.hardware.facts import Metered
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Tables
-
-_Config = TypeVar("_Config")
 
 #: A disk that seeks for less is an SSD, in nanoseconds.
 _MAX_SSD_SEEK_NS = 1_000_000
@@ -29,7 +27,7 @@ class MeasuredRun:
     #: Returns the names of the machines that have a role, such as ``pangu.master``.
     list_machines: Callable[[str], Sequence[str]] = lambda role: ()
 
-    def get_config(self, model: type[_Config]) -> _Config:
+    def get_config[Config](self, model: type[Config]) -> Config:
         """Return the scenario's section of this type, or its defaults if the scenario has none."""
         return next((section for section in vars(self.scenario).values() if type(section) is model), None) or model()
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from pydantic import BaseModel
 
@@ -16,26 +16,24 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.types import parse_default
 from feitian_sim.runtime.lint import KeyPath, LintContext, format_key_path
 
-_Context = TypeVar("_Context")
-
 
 @dataclass(frozen=True, slots=True)
-class Rule(Generic[_Context]):
+class Rule[Context]:
     """Lint rule: ``keys`` of a ``model`` object have no effect if ``applies(instance, scenario)`` is true."""
 
     #: The model, or its ``"module:name"``, which is never imported.
     model: type[BaseModel] | str
     #: Dotted field names, separated by spaces.
     keys: str
-    applies: Callable[[Any, _Context], object]
+    applies: Callable[[Any, Context], object]
     #: Completes the sentence "KEY has no effect ...".
     reason: str
 
 
-def check_ineffective_keys(
+def check_ineffective_keys[Context](
     scenario: LintContext,
-    rules: Sequence[Rule[_Context]],
-    context: _Context,
+    rules: Sequence[Rule[Context]],
+    context: Context,
     more: Iterable[tuple[KeyPath, BaseModel]] = (),
 ) -> Iterator[Problem]:
     """Yield a warning for each non-default key that has no effect according to ``rules``.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 from pydantic import Field, StringConstraints
 
@@ -11,7 +11,6 @@ from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, mark_as_text
 from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.settings.merge import merge
 
-Model = TypeVar("Model", bound=StrictModel)
 #: Numbers with dots, by which versions are compared: 1.10 is newer than 1.9.
 Version = Annotated[str, StringConstraints(pattern=r"^\d+(\.\d+)*$")]
 
@@ -98,7 +97,7 @@ class ReleaseConfig(StrictModel):
         return Release(self.module, self.version, parameters=tuple(self.parameters.items()))
 
 
-def with_parameters(config: Model, release: Release | None) -> Model:
+def with_parameters[Model: StrictModel](config: Model, release: Release | None) -> Model:
     """Return a module's configuration with the parameter overrides of ``release`` applied.
 
     Raises pydantic's ValidationError if the overrides are invalid. A scenario with such a release is rejected.

@@ -21,11 +21,10 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 from feitian_sim.kuafu import CallError, IncomingCall
 
-Outcome = TypeVar("Outcome")
 #: Requests that are remembered; the oldest go first. At 10,000 changes a second it covers a client's retries of 6 s.
 CACHED_REQUESTS = 65_536
 
@@ -36,7 +35,7 @@ def get_request_key(message: Any) -> str:
     return f"{getattr(message, 'user', '')}/{token}" if token else ""
 
 
-class RetryCache(Generic[Outcome]):
+class RetryCache[Outcome]:
     """The outcomes of the latest requests, by token. It is pure, so it can be part of a replicated state."""
 
     __slots__ = ("_outcomes",)

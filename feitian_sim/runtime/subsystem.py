@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from pydantic import BaseModel
 
@@ -36,29 +36,26 @@ def resolve_reference(reference: Reference) -> Any:
     return getattr(import_module(module), name)
 
 
-_Value = TypeVar("_Value")
-
-
-class Lazy(Generic[_Value]):
+class Lazy[Value]:
     """A dataclass field that takes a value or its ``"module:name"``, and imports the value when it is read.
 
     ``Lazy()`` is a required field. mypy takes it for a default, so the required fields after it need a ``type: ignore``.
     """
 
-    def __init__(self, *default: _Value) -> None:
+    def __init__(self, *default: Value) -> None:
         self._default = default
 
     def __set_name__(self, owner: type, name: str) -> None:
         self._name = name
 
-    def __set__(self, instance: object, value: _Value | str) -> None:
+    def __set__(self, instance: object, value: Value | str) -> None:
         vars(instance)[self._name] = value
 
-    def __get__(self, instance: object, owner: type) -> _Value:
+    def __get__(self, instance: object, owner: type) -> Value:
         # ``dataclass`` reads the attribute of the class to find the field's default.
         if instance is None and not self._default:
             raise AttributeError(self._name)
-        value: _Value = self._default[0] if instance is None else resolve_reference(vars(instance)[self._name])
+        value: Value = self._default[0] if instance is None else resolve_reference(vars(instance)[self._name])
         return value
 
 

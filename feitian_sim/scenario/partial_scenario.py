@@ -12,7 +12,7 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
@@ -35,7 +35,6 @@ from feitian_sim.scenario.source.yaml_nodes import Source
 if TYPE_CHECKING:
     from feitian_sim.scenario.plugins.custom_parts import OwnPart
 
-_Config = TypeVar("_Config")
 
 #: Lists of which only the wrong items are left out.
 _LISTS = ("load", "faults", "operations", "expect")
@@ -80,7 +79,7 @@ class PartialScenario:
         """The duration of a run, in nanoseconds."""
         return self.scenario.duration
 
-    def find_config(self, model: type[_Config]) -> _Config | None:
+    def find_config[Config](self, model: type[Config]) -> Config | None:
         """The section of this type; None if the scenario has none."""
         return next((section for section in vars(self.scenario).values() if type(section) is model), None)
 

@@ -108,7 +108,7 @@ def read_samples(path: Path, quantity: str) -> list[float]:
     try:
         for row in reader:
             samples.setdefault(row["quantity"], []).append(float(row["value"]))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise ScenarioError(f"{path}:{len(comments) + reader.line_num}: expected a number as the value") from None
     if quantity not in samples:
         raise ScenarioError(f"{path}: there is no sample of {quantity!r}; it has {', '.join(samples) or 'none'}")
@@ -121,13 +121,13 @@ def read_recording(path: Path) -> Timeline:
     header = {name.strip("# "): value for name, _, value in (line.partition(":") for line in comments)}
     try:
         rows = np.array([[float(row[column]) for column in _COLUMNS] for row in reader])
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise ScenarioError(f"{path}:{len(comments) + reader.line_num}: expected a number in each column") from None
     if len(rows) < 2 or (np.diff(rows[:, 0]) <= 0).any():
         raise ScenarioError(f"{path}: a recording needs at least two rows, with increasing time_s")
     try:
         event_s = float(header["event_s"])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         raise ScenarioError(f"{path}:1: expected the time of the fault or join, as in `# event_s: 40`") from None
     return Timeline(event_s, times_s=rows[:, 0], restored_bytes=1024 * rows[:, 1], client_bytes=1024 * rows[:, 2])
 

@@ -67,7 +67,7 @@ def compute_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...
     The variant's original options are not enough, because a resolved file stores derived values explicitly. Those values
     no longer follow the key from which they were derived.
     """
-    new = dump_data(variant) | {"sweep": {}, "variants": {}, "conditions": {}, "expected_failures": []}
+    new: dict[str, Any] = dump_data(variant) | {"sweep": {}, "variants": {}, "conditions": {}, "expected_failures": []}
     if "check" in new:
         new["check"]["knobs"] = {}
     return tuple(setting for key in base | new for setting in _list_settings(key, base.get(key), new.get(key)))

@@ -99,7 +99,7 @@ def _with_written(resolved: Any, written: Any, path: KeyPath) -> Any:
     result: Any = copy.copy(resolved)
     try:
         result[key] = _with_written(result[key], written[key], path[1:])
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         if isinstance(result, dict):
             result.pop(key, None)
     return result

@@ -199,7 +199,7 @@ class _Increases(_Levels):
     def read(self, _: int) -> list[float]:
         """See :class:`Reader`."""
         before, self._before = self._before, list(map(self._level, self._subjects))
-        return list(map(sub, self._before, before))
+        return list(map(sub, self._before, before, strict=True))
 
 
 _HAS_FAILED = attrgetter("failed")
@@ -212,7 +212,7 @@ class _Errors(_Increases):
 
     def read(self, now_ns: int) -> list[float]:
         """See :class:`Reader`."""
-        return list(map(max, super().read(now_ns), map(_HAS_FAILED, self._subjects)))
+        return list(map(max, super().read(now_ns), map(_HAS_FAILED, self._subjects), strict=True))
 
 
 class _Rates(_Increases):
@@ -235,7 +235,7 @@ class _Rates(_Increases):
         divisor = (now_ns - self._since_ns) * self._unit or math.nan
         self._since_ns = now_ns
         before, self._before = self._before, list(map(self._level, self._subjects))
-        return [increase / divisor for increase in map(sub, self._before, before)]
+        return [increase / divisor for increase in map(sub, self._before, before, strict=True)]
 
 
 class _Utilizations(_Rates):
@@ -267,7 +267,7 @@ class _Means(_Increases):
         before, self._steps_before = self._steps_before, list(map(self._steps, self._subjects))
         if before == self._steps_before:
             return [math.nan] * len(before)
-        unit, steps = self._unit, map(sub, self._steps_before, before)
+        unit, steps = self._unit, map(sub, self._steps_before, before, strict=True)
         return [
             increase / (count * unit) if count else math.nan
             for increase, count in zip(super().read(now_ns), steps, strict=True)

@@ -105,7 +105,9 @@ class SeriesTable:
         )
 
     def _list_subject_machines(self, metric: str) -> list[int]:
-        return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.metric == metric)
+        column = next(column for wanted, column in self._columns.items() if wanted.metric == metric)
+        machines: list[int] = column.machine_of.tolist()
+        return machines
 
     def _compute_metric_rows(self, starts: Ints) -> Mapping[Wanted, Ints]:
         """Map each metric to the table rows of its monitored entities, given each machine's first row."""

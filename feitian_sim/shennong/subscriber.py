@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import IncomingCall
@@ -38,10 +38,7 @@ class SubscriberTerm(Protocol):
         ...
 
 
-Term = TypeVar("Term", bound=SubscriberTerm)
-
-
-class Subscriber(ElectedServer[Term]):
+class Subscriber[Term: SubscriberTerm](ElectedServer[Term]):
     """One replica of a service that subscribes to monitoring data. ``election`` elects the service's leader."""
 
     def __init__(

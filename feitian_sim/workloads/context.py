@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, Protocol, TypeVar, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.location import Location, select_client_machines
@@ -19,8 +19,6 @@ from feitian_sim.workloads.rate_curve import RateCurve, build_rate_curve
 from feitian_sim.workloads.servers.client import Client
 from feitian_sim.workloads.servers.hosting import HostedServers, validate_place
 from feitian_sim.workloads.servers.server import Server
-
-T = TypeVar("T")
 
 
 @dataclass
@@ -60,7 +58,7 @@ class LoadContext:
         context.client_machines = tuple(map(self.datacenter.machine, names))
         return context
 
-    def cell(self, kind: type[T]) -> T:
+    def cell[T](self, kind: type[T]) -> T:
         """Return the deployed subsystem of class ``kind``. Raises ScenarioError if the scenario has none."""
         return self.cells.cell(kind)
 
@@ -111,7 +109,7 @@ class LoadContext:
         counter.next_port += count
         return first
 
-    def shared(self, kind: type[T]) -> T:
+    def shared[T](self, kind: type[T]) -> T:
         """The one instance of a class that all loads of the run share, created on first use."""
         found: T = self._shared.setdefault(kind, kind())
         return found

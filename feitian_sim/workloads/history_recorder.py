@@ -177,11 +177,11 @@ class HistoryOfSteps(ABC):
         """See :class:`Finite`."""
         return self._is_done and self._recorder.finished
 
-    def _record_setup(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
+    def _record_setup(self, steps: Generator[Any, Any]) -> Generator[Any, Any]:
         """Run the setup steps as a recorded operation, so that the invariants detect a setup that hangs."""
         yield from self._record_steps(PlannedOperation("prepare", "", ""), steps)
 
-    def _record_steps(self, wish: PlannedOperation, steps: Steps | None = None) -> Generator[Any, Any, None]:
+    def _record_steps(self, wish: PlannedOperation, steps: Steps | None = None) -> Generator[Any, Any]:
         """Add an operation to the history. ``steps`` must not fail; they return its result, if it has one."""
         self._added -= 1
         client, number = f"{self.name}-0", self._added
@@ -191,7 +191,7 @@ class HistoryOfSteps(ABC):
         if self._sim.facts.wants(Invoked):
             self._sim.emit(Returned(self.name, client, number, "ok", result or ""))
 
-    def _record_with_retries(self, wish: PlannedOperation, attempt: Callable[[], Steps]) -> Generator[Any, Any, None]:
+    def _record_with_retries(self, wish: PlannedOperation, attempt: Callable[[], Steps]) -> Generator[Any, Any]:
         """Add an idempotent operation to the history, and retry it until it is answered. Only text counts as a result."""
 
         def retry() -> Generator[Any, Any, str]:
@@ -207,7 +207,7 @@ class HistoryOfSteps(ABC):
 
         yield from self._record_steps(wish, retry())
 
-    def _read_back(self, config: HistoryLoad, at_ns: int) -> Generator[Any, Any, None]:
+    def _read_back(self, config: HistoryLoad, at_ns: int) -> Generator[Any, Any]:
         """Read every key once more, when the clients have finished and the time ``at_ns`` has come."""
         yield self._sim.timeout(max(0, at_ns - self._sim.now))
         while not self._recorder.finished:
@@ -224,7 +224,7 @@ class HistoryOfSteps(ABC):
         """See :class:`HistoryClient`."""
         self._sim.process(self._run(client, wish, ended))
 
-    def _run(self, client: int, wish: PlannedOperation, ended: Ended) -> Generator[Any, Any, None]:
+    def _run(self, client: int, wish: PlannedOperation, ended: Ended) -> Generator[Any, Any]:
         try:
             result = yield from self.execute_operation(client, wish)
         except SimulatedError as error:

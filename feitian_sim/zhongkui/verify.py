@@ -104,7 +104,7 @@ def _check_form(link: Capability) -> Reason | None:
 def _is_normal(grant: Grant) -> bool:
     try:
         grant.check()
-    except (BadPattern, ValueError):
+    except BadPattern, ValueError:
         return False
     return Grant.of(grant.resources, grant.permissions, grant.not_before_ns, grant.expires_ns) == grant
 

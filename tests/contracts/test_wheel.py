@@ -37,8 +37,6 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The unpacked wheel. It is built from the source distribution, so that both are tested."""
     work = tmp_path_factory.mktemp("wheel")
     with tarfile.open(_build("build_sdist", _CHECKOUT, work)) as sdist:
-        # Python has filters from 3.11.4 on.
-        sdist.extraction_filter = getattr(tarfile, "data_filter", None)
         sdist.extractall(work / "source")
     (source,) = (work / "source").iterdir()
     with zipfile.ZipFile(_build("build_wheel", source, work)) as wheel:

@@ -34,7 +34,7 @@ class Ticker:
         self.log.append((self.sim.now // SECOND, f"{owner.name} boots"))
         owner.process(self.tick(owner))
 
-    def tick(self, owner: Owner) -> Generator[Any, Any, None]:
+    def tick(self, owner: Owner) -> Generator[Any, Any]:
         while True:
             yield self.sim.timeout(SECOND)
             self.log.append((self.sim.now // SECOND, owner.name.partition("#")[2]))
@@ -111,7 +111,7 @@ def test_a_dying_generators_finally_can_neither_schedule_nor_send_nor_use_the_ha
     machine, peer = datacenter.machines
     reached: list[str] = []
 
-    def last_words(owner: Owner) -> Generator[Any, Any, None]:
+    def last_words(owner: Owner) -> Generator[Any, Any]:
         try:
             yield sim.timeout(10 * SECOND)
         finally:
@@ -135,7 +135,7 @@ def test_a_dying_generators_finally_can_neither_schedule_nor_send_nor_use_the_ha
     assert machine.disks[0].journal("log").list_records() == []
 
 
-def iter_append(sim: Simulation, reached: list[str]) -> Generator[Any, Any, None]:
+def iter_append(sim: Simulation, reached: list[str]) -> Generator[Any, Any]:
     reached.append("process")
     yield sim.timeout(0)
 

@@ -47,7 +47,7 @@ class FakeBlockFile:
         first = offset // BLOCK
         return tuple([self.blocks.get(first + place, b"") for place in range(length // BLOCK)])
 
-    def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Generator[Any, Any, None]:
+    def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Generator[Any, Any]:
         assert offset % BLOCK == 0
         assert length == len(values) * BLOCK
         assert offset + length <= self.size_bytes
@@ -58,16 +58,16 @@ class FakeBlockFile:
             self.undo.setdefault(place, self.blocks.get(place, b""))
             self.blocks[place] = value
 
-    def preload(self, offset: int, length: int) -> Generator[Any, Any, None]:
+    def preload(self, offset: int, length: int) -> Generator[Any, Any]:
         """Every read takes the same time here, whether or not its blocks were written."""
         assert offset + length <= self.size_bytes
         yield from ()
 
-    def drain(self) -> Generator[Any, Any, None]:
+    def drain(self) -> Generator[Any, Any]:
         """Do nothing: the operations of a process end with it."""
         yield from ()
 
-    def flush(self) -> Generator[Any, Any, None]:
+    def flush(self) -> Generator[Any, Any]:
         written = dict(self.undo)
         now_ns = self._sim.now
         self._free_ns = max(now_ns, self._free_ns) + self.flush_ns

@@ -7,12 +7,10 @@ from collections.abc import Callable
 from functools import cache
 from hashlib import sha256
 from pathlib import Path
-from typing import TypeVar
 
 from feitian_sim.experiments.runs.same_code import compute_source_hash
 from tests.support.paths import REPOSITORY
 
-_T = TypeVar("_T")
 _CODE_PATTERNS = ("feitian_sim/**/*", "scenarios/**/*", "tests/tools/**/*", "tests/support/**/*", "constraints.txt")
 
 
@@ -28,14 +26,14 @@ def hash_code(checkout: Path = REPOSITORY) -> str:
     return digest.hexdigest()[:12]
 
 
-def stored(file: Path, inputs: object, compute: Callable[[], _T], is_final: Callable[[_T], bool]) -> _T:
+def stored[T](file: Path, inputs: object, compute: Callable[[], T], is_final: Callable[[T], bool]) -> T:
     """Return the result in ``file`` if it is from the same package code and the same ``inputs``; otherwise compute it.
 
     ``inputs`` is compared by its ``repr``. A result is stored only if ``is_final(result)``, so a failure runs again.
     """
     fingerprint = f"{compute_source_hash()} {inputs!r}".encode() + b"\0"
     if file.is_file() and (content := file.read_bytes()).startswith(fingerprint):
-        previous: _T = pickle.loads(content.removeprefix(fingerprint))
+        previous: T = pickle.loads(content.removeprefix(fingerprint))
         return previous
     result = compute()
     if is_final(result):

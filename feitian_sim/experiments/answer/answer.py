@@ -117,7 +117,7 @@ def read_answer(summary: Mapping[str, Any], folder: Path) -> Answer:
         if document.get("timeline") == TIMELINE_FILE:
             document["timeline"] = json.loads(join_child(folder, TIMELINE_FILE).read_bytes())
         return Answer.from_document(document)
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         raise EnvironmentFailure(f"{folder}/summary.json is damaged: run the scenario again") from None
 
 

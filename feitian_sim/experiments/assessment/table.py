@@ -6,15 +6,13 @@ import math
 from collections.abc import Hashable, Mapping
 from dataclasses import asdict, dataclass
 from functools import cache
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import numpy as np
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, RepairOutcome, Setup
 from feitian_sim.pangu.survey.survey import Survey
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -113,9 +111,9 @@ def _dump_value(value: Any) -> Any:
     return str(value) if isinstance(value, str) else value
 
 
-def read_record(record_type: type[_T], data: Mapping[str, Any]) -> _T:
+def read_record[T](record_type: type[T], data: Mapping[str, Any]) -> T:
     """Return the dataclass that :func:`dump_record` has written. Other keys are ignored. Raises ValueError."""
-    record: _T = _create_adapter(cast("Hashable", record_type)).validate_python(data)
+    record: T = _create_adapter(cast("Hashable", record_type)).validate_python(data)
     return record
 
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from feitian_sim.checking.invariant import ASSERTION
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
@@ -25,7 +25,6 @@ from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.workloads.history_config import HistoryLoad
 
-T = TypeVar("T")
 #: Maximum number of runs that a shrinker may use.
 BUDGET = 2000
 _HISTORIES = tuple(kind.name for kind in KINDS if issubclass(kind.config, HistoryLoad))
@@ -261,7 +260,7 @@ def _record_deviations(sim: Simulation, affected: list[dict[str, Any]]) -> None:
     sim.facts.subscribe("faults.deviation", on_message_deviated)
 
 
-def minimise(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
+def minimise[T](items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
     """Minimise a failing list by delta debugging, until no single item can be removed.
 
     Halves of the list are removed first, then quarters and so on, and finally single items. ``fails`` is called only on

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar, get_args
+from typing import Any, get_args
 
 import numpy as np
 from pydantic import BaseModel, ValidationError
@@ -56,15 +56,13 @@ _GROUP_EXAMPLE = "the name of a placement group, such as 2.1f"
 #: The groups on each disk of a pool whose rule is malformed. They leave its bytes even to about a tenth.
 _APPROXIMATE_GROUPS_PER_DISK = 100
 
-_Record = TypeVar("_Record", bound=BaseModel)
-
 
 def read_id(field: Field) -> int:
     """Return the id of a bucket or OSD."""
     return field.read_integer(least=-math.inf)
 
 
-def create_record(kind: type[_Record], source: Field, **values: Any) -> _Record:
+def create_record[Record: BaseModel](kind: type[Record], source: Field, **values: Any) -> Record:
     """Return a record of a map file. Raises ScenarioError about ``source`` if a value is out of range."""
     try:
         return kind(**values)

@@ -49,7 +49,7 @@ def read_json(path: Path, command: str, text: str | None = None) -> Field:
             f"{path}:{error.lineno}: the JSON is truncated or damaged{where} ({error.msg}): "
             f"expected the complete output of {command}"
         ) from None
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         raise ScenarioError(f"{path}: the JSON is nested too deeply or has an overlong number") from None
 
 
@@ -101,7 +101,7 @@ class Field:
         value = self.value if self else default
         try:
             number = float(value) if isinstance(value, int | float | str) else math.nan
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             number = math.nan
         if not (least <= number and abs(number) < 2**63):
             self.raise_expected("a number" if math.isinf(least) else f"a number of at least {least:g}")

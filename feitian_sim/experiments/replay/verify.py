@@ -16,7 +16,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from feitian_sim.experiments.kinds import read_request, read_study_kind
 from feitian_sim.experiments.replay.repetition import read_point_settings, reload_scenarios
@@ -46,7 +46,6 @@ EXECUTION_ENTRIES = frozenset({
 })  # fmt: skip
 #: Entries with the real time that a study or a run took, which are not compared either.
 COST_ENTRIES = frozenset({"cpu_seconds", "wall_seconds"})
-_R = TypeVar("_R")
 
 
 class DigestPair(NamedTuple):
@@ -137,7 +136,7 @@ class _ReplayEngine(InProcessEngine):
         self._output = output
         self._remaining = set(list_run_folders(stored.directory / "runs"))
 
-    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         folders = {number: self._locate_stored(task) for number, task in tasks.items()}
         is_last_batch = self._stored.manifest["status"] == "interrupted" and self._remaining <= set(folders.values())
         selected = [number for number in tasks if not is_last_batch or folders[number] in self._remaining]
@@ -206,7 +205,7 @@ def _same_content(stored: Path, repeated: Path, name: str) -> bool:
         if hash_file(stored / name) == hash_file(repeated / name):
             return True
         return _agree(_read(stored, name), _read(repeated, name))
-    except (OSError, ValueError, LookupError, TypeError, AttributeError):
+    except OSError, ValueError, LookupError, TypeError, AttributeError:
         return False
 
 
@@ -250,7 +249,7 @@ def _agree(stored: Any, repeated: Any) -> bool:
     if isinstance(stored, dict) and isinstance(repeated, dict):
         return stored.keys() == repeated.keys() and all(_agree(stored[key], repeated[key]) for key in repeated)
     if isinstance(stored, list) and isinstance(repeated, list):
-        return stored == repeated or (len(stored) == len(repeated) and all(map(_agree, stored, repeated)))
+        return stored == repeated or (len(stored) == len(repeated) and all(map(_agree, stored, repeated, strict=True)))
     if isinstance(stored, float) and isinstance(repeated, float):
         return math.isclose(stored, repeated, rel_tol=1e-9, abs_tol=1e-12) or (
             math.isnan(stored) and math.isnan(repeated)

@@ -41,7 +41,7 @@ def join_inside(root: Path, *names: str) -> Path:
             path /= part
             try:
                 mode = path.lstat().st_mode
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 continue
             except (OSError, ValueError) as error:
                 raise EnvironmentFailure(f"{path} cannot be accessed: {getattr(error, 'strerror', error)}") from None
@@ -73,7 +73,7 @@ def check_tree(root: Path) -> Path:
             with os.scandir(folder) as entries:
                 # The directory entry has the file type, so the many regular files need no system call.
                 names = [entry.name for entry in entries if not entry.is_file(follow_symlinks=False)]
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             continue
         except OSError as error:
             raise EnvironmentFailure(f"{folder} cannot be read: {error.strerror}") from None

@@ -86,7 +86,7 @@ def check_format(folder: Path) -> Path:
     for name in (MANIFEST, PLAN):
         try:
             stored_format = int(json.loads((folder / name).read_bytes())["schema_version"])
-        except (OSError, ValueError, LookupError, TypeError, OverflowError, RecursionError):
+        except OSError, ValueError, LookupError, TypeError, OverflowError, RecursionError:
             continue
         if stored_format != RESULTS_FORMAT:
             age = "an older" if stored_format < RESULTS_FORMAT else "a newer"
@@ -141,7 +141,7 @@ def _run_git(folder: Path, *arguments: str) -> str:
         done = subprocess.run(
             ["git", "-C", str(folder), *arguments], capture_output=True, text=True, timeout=10, check=False
         )
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return ""
     return done.stdout.strip() if done.returncode == 0 else ""
 

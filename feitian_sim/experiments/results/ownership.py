@@ -37,7 +37,7 @@ def read_cost(path: Path) -> dict[str, Any]:
     """Return the cost and the file hashes of the finished task in the folder ``path``; empty if they cannot be read."""
     try:
         return dict(json.loads((path / "DONE").read_text(encoding="utf-8").splitlines()[1]))
-    except (OSError, ValueError, TypeError, IndexError):
+    except OSError, ValueError, TypeError, IndexError:
         return {}
 
 

@@ -79,7 +79,7 @@ class StudyFolder:
         """What qualifies the results, grouped over the runs on which the answer rests."""
         try:
             return list(read_diagnostics(self.manifest))
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             raise EnvironmentFailure(f"{self.directory} has a damaged manifest.json: run the scenario again") from None
 
     @property

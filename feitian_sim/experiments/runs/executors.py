@@ -26,7 +26,7 @@ from multiprocessing.connection import wait as wait_for
 from multiprocessing.context import ForkServerContext, ForkServerProcess
 from multiprocessing.process import BaseProcess
 from types import ModuleType
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.progress import ACTIVITY, print_note
@@ -43,8 +43,6 @@ from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_
 from feitian_sim.process_lock import release_temporarily
 from feitian_sim.scenario.platform.layouts import release_layout
 
-_R = TypeVar("_R")
-_T = TypeVar("_T")
 #: A run is abandoned after this many of its processes were killed.
 _DEATHS = 2
 _CHECK_EVERY_S = 0.5
@@ -62,7 +60,7 @@ class Engine(Protocol):
     #: The number of tasks that share this machine's memory.
     jobs: int
 
-    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         """Yields the number of each task as it finishes, with its result or the reason why it failed."""
 
     def close(self) -> None:
@@ -74,7 +72,7 @@ class InProcessEngine:
 
     jobs = 1
 
-    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         """See :class:`Engine`."""
         waiting = deque(tasks)
         last_key = ""
@@ -104,7 +102,7 @@ class LocalEngine:
         while self._pools:
             _kill(self._pools.pop())
 
-    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         """See :class:`Engine`; a task whose process dies is started again in another."""
         waiting = deque(tasks)
         deaths: Counter[int] = Counter()
@@ -112,7 +110,7 @@ class LocalEngine:
         pools += [
             create_single_process_pool(self.worker_modules) for _ in range(min(self.jobs, len(waiting)) - len(pools))
         ]
-        running: dict[Future[_R | str], tuple[int, int]] = {}
+        running: dict[Future[R | str], tuple[int, int]] = {}
         last_keys = [""] * len(pools)
 
         def replace_process(slot: int) -> None:
@@ -139,7 +137,7 @@ class LocalEngine:
                 done = wait_for_any(running)
                 for future in sorted(done, key=lambda finished: running[finished]):
                     slot, number = running.pop(future)
-                    outcome: _R | str | None
+                    outcome: R | str | None
                     try:
                         outcome = _read_local_outcome(future)
                     except BrokenProcessPool:
@@ -154,7 +152,7 @@ class LocalEngine:
             ACTIVITY.part = ""
 
 
-def wait_for_any(futures: Iterable[Future[_R]]) -> set[Future[_R]]:
+def wait_for_any[R](futures: Iterable[Future[R]]) -> set[Future[R]]:
     """Wait briefly, and return the futures that are done. Raises KeyboardInterrupt after Ctrl-C or SIGTERM."""
     with release_temporarily():
         done, _ = wait(futures, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
@@ -210,7 +208,7 @@ class DaskEngine:
         self._executor = None
         self._stack.close()
 
-    def run_tasks(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         """See :class:`Engine`. Raises EnvironmentFailure without Dask, or when no scheduler answers at the address."""
         try:
             import dask
@@ -247,9 +245,9 @@ class DaskEngine:
                 "address out for workers on this machine"
             ) from None
 
-    def _run_on_executor(self, executor: Executor, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+    def _run_on_executor[R](self, executor: Executor, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         code = compute_source_hash()
-        running: dict[Future[_R | str], int] = {
+        running: dict[Future[R | str], int] = {
             executor.submit(run_task_on_worker, code, task, len(tasks) - started): number
             for started, (number, task) in enumerate(tasks.items(), 1)
         }
@@ -308,7 +306,7 @@ def create_single_process_pool(worker_modules: Sequence[str] = ()) -> ProcessPoo
     return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_start_worker, initargs=arguments)
 
 
-def map_in_workers(function: Callable[[_T], _R], items: Sequence[_T], jobs: int) -> Generator[_R, None, None]:
+def map_in_workers[T, R](function: Callable[[T], R], items: Sequence[T], jobs: int) -> Generator[R]:
     """Yield ``function(item)`` for each item, in order, computed in ``jobs`` processes. Close it to end them.
 
     An error is raised in the turn of its item; it is EnvironmentFailure if the process was killed.
@@ -316,8 +314,8 @@ def map_in_workers(function: Callable[[_T], _R], items: Sequence[_T], jobs: int)
     pools = [create_single_process_pool() for _ in range(min(jobs, len(items)))]
     idle = list(pools)
     waiting = deque(items)
-    running: dict[Future[_R], ProcessPoolExecutor] = {}
-    in_order: deque[Future[_R]] = deque()
+    running: dict[Future[R], ProcessPoolExecutor] = {}
+    in_order: deque[Future[R]] = deque()
     try:
         while waiting or running:
             while waiting and idle:
@@ -363,7 +361,7 @@ def _kill(pool: ProcessPoolExecutor) -> None:
     report_compilation(bool(_compiling_workers))
 
 
-def _requeue_or_fail(number: int, deaths: Counter[int], waiting: deque[int]) -> _R | str | None:
+def _requeue_or_fail[R](number: int, deaths: Counter[int], waiting: deque[int]) -> R | str | None:
     """Requeue a run whose process was killed; after the second kill, return a failure reason instead."""
     deaths[number] += 1
     if deaths[number] < _DEATHS:
@@ -372,7 +370,7 @@ def _requeue_or_fail(number: int, deaths: Counter[int], waiting: deque[int]) -> 
     return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
 
 
-def _read_local_outcome(future: Future[_R | str]) -> _R | str:
+def _read_local_outcome[R](future: Future[R | str]) -> R | str:
     """Return the outcome of a local worker's task. An error of the simulator is raised, as it is without workers."""
     try:
         return future.result()
@@ -380,7 +378,7 @@ def _read_local_outcome(future: Future[_R | str]) -> _R | str:
         return describe_task_failure(error)
 
 
-def _read_dask_outcome(future: Future[_R | str]) -> _R | str:
+def _read_dask_outcome[R](future: Future[R | str]) -> R | str:
     """Return a Dask task's outcome.
 
     Raises EnvironmentFailure if the worker does not have this package or has a different version.
@@ -394,7 +392,7 @@ def _read_dask_outcome(future: Future[_R | str]) -> _R | str:
         return describe_task_failure(error)
 
 
-def _require_visible_folder(task: Job[_R], outcome: _R | str) -> _R | str:
+def _require_visible_folder[R](task: Job[R], outcome: R | str) -> R | str:
     if isinstance(outcome, str) or task.folder.is_dir():
         return outcome
     return f"{task.folder} was written by the worker but is not visible here: choose a shared folder with -o DIR"

@@ -164,7 +164,7 @@ def read_record(path: Path) -> RunRecord | None:
             tuple(Shortfall(**fields) for fields in about.get("shortfalls", ())),
             tuple(about.get("idle_totals", ())),
         )
-    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+    except OSError, ValueError, KeyError, TypeError, AttributeError:
         return None
 
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache, partial
 from pathlib import Path
 from time import process_time
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
 from feitian_sim.experiments.results.confinement import make_folder, write_file
@@ -44,7 +44,6 @@ from feitian_sim.trust import Trust, get_trust_level, use_trust
 Outcome = RunRecord | str
 #: The file with the fields of scenario models that a run has read, one in each line.
 FIELDS_READ = "fields_read.txt"
-_R_co = TypeVar("_R_co", covariant=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +99,7 @@ def isolate() -> Iterator[None]:
                 release_layout()
 
 
-class Job(Protocol[_R_co]):
+class Job[R](Protocol):
     """What an engine executes: a picklable task that stores its result in a folder."""
 
     @property
@@ -119,10 +118,10 @@ class Job(Protocol[_R_co]):
     def layout_key(self) -> str:
         """Tasks with the same key start from one layout, which a process builds once. Empty if the task has its own."""
 
-    def read_stored(self) -> _R_co | None:
+    def read_stored(self) -> R | None:
         """Return the stored result; None if it is missing or damaged."""
 
-    def execute(self) -> _R_co | str:
+    def execute(self) -> R | str:
         """Do the work and store the result. Return it, or the reason why the task failed. Raises EnvironmentFailure."""
 
 
@@ -267,13 +266,13 @@ class DocumentTask:
         return dict(json.loads(text))
 
 
-def execute_task(task: Job[_R_co], later_tasks: int) -> _R_co | str:
+def execute_task[R](task: Job[R], later_tasks: int) -> R | str:
     """Execute a task. The number of tasks that are still to start decides whether compiling a loop pays."""
     start_task(later_tasks)
     return task.execute()
 
 
-def run_task_on_worker(code: str, task: Job[_R_co], later_tasks: int) -> _R_co | str:
+def run_task_on_worker[R](code: str, task: Job[R], later_tasks: int) -> R | str:
     """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
     if compute_source_hash() != code:
         raise EnvironmentFailure(describe_code_mismatch(f"it runs {Path(__file__).parents[1]}"))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Literal
 
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
@@ -15,16 +15,15 @@ from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, dump_diagnostics, format_failures, format_warnings
 
-_T = TypeVar("_T")
 #: Yields tasks, receives an outcome for each, and finally returns a value. An outcome is the task's result, the reason
 #: why it failed, or None if an earlier task of the batch stopped the study.
-Steps = Generator[Sequence[Job[Any]], Sequence[Any], _T]
+type Steps[T] = Generator[Sequence[Job[Any]], Sequence[Any], T]
 #: Draws the figures and the report of a results folder into it; returns the files written.
 Render = Callable[[Path], list[Path]]
 
 
 @dataclass(frozen=True, slots=True)
-class StudyResult(Generic[_T]):
+class StudyResult[T]:
     """A finished study of any kind. ``details`` is specific to the kind."""
 
     #: The study as it ended; a search or a target precision adds points or runs.
@@ -32,7 +31,7 @@ class StudyResult(Generic[_T]):
     #: What ``--json`` prints, apart from the entries of :meth:`as_json`.
     document: dict[str, Any]
     digest: str
-    details: _T
+    details: T
     #: ``missed``: an expectation, an invariant or a target. ``unknown``: the question could not be answered.
     outcome: Literal["met", "missed", "unknown"] = "met"
     #: Those of the study as a whole, such as failed tasks. The runner adds those of ``study`` and of ``basis``.

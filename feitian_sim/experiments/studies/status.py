@@ -74,7 +74,7 @@ def read_status(directory: Path) -> Status:
     spent_s = [float(read_cost(run).get("cpu_seconds", 0)) for run in list_run_folders(folder / "runs")]
     try:
         manifest = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         manifest = {"status": "interrupted"}
     if not folder.is_dir():
         # The study has finished meanwhile, and its folder has its final name.

@@ -160,7 +160,7 @@ def validate(
 
 def validate_all(
     paths: Sequence[Path], *, quick: bool, data: tuple[Path, ...], jobs: int | None, listener: Listener | None
-) -> Generator[tuple[list[Validated], list[str]], None, None]:
+) -> Generator[tuple[list[Validated], list[str]]]:
     """Yield the rows and the warnings of each scenario, in order; see :func:`validate`. Close it to end the workers.
 
     Without ``jobs``, all cores are used as far as memory allows. Only a single process reports to ``listener``.

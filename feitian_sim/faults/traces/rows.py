@@ -98,7 +98,7 @@ def _parse_time(text: str, time_format: TimeFormat) -> tuple[int, int]:
             offset = moment.utcoffset() or timedelta(0)
             since = (moment.replace(tzinfo=UTC) - _EPOCH) - offset
             time_ns = (since // timedelta(microseconds=1)) * MICROSECOND
-    except (ValueError, InvalidOperation):
+    except ValueError, InvalidOperation:
         number = time_format == "iso" and text.strip().replace(".", "", 1).isdecimal()
         hint = " (for a number write time_format: seconds, milliseconds or microseconds)" if number else ""
         raise ValueError(f"{text!r} is not a time: {_EXAMPLES[time_format]} would be{hint}") from None
@@ -173,7 +173,7 @@ def _read_names(record: Mapping[str, str], columns: tuple[str, ...]) -> tuple[st
 def _parse_downtime_ns(text: str) -> int:
     try:
         return _round_to_ns(Decimal(text) * MINUTE)
-    except (ValueError, InvalidOperation):
+    except ValueError, InvalidOperation:
         raise ValueError(f"{text!r} is not a time in minutes: 90 would be") from None
 
 

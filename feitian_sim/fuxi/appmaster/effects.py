@@ -3,18 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
-
-#: How a core identifies a machine: by its index or its name.
-Place = TypeVar("Place", int, str)
 
 
 @dataclass(slots=True)
-class WorkerEffects(Generic[Place]):
+class WorkerEffects[Place: (int, str)]:
     """The actions on workers and their resource units that an application master has decided to take.
 
     Keys are (machine, task or role), or just the machine. Task or role ``n`` uses the application's resource unit ``n +
-    1``.
+    1``. ``Place`` is how a core identifies a machine: by its index or its name.
     """
 
     #: Workers to start.

@@ -78,7 +78,8 @@ def divide_output(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
         shared: Ints = output_bytes[source] // np.bincount(source, minlength=producers)[source]
         return shared
     if edge.shares:
-        return (total * np.array(edge.shares)).astype(np.int64)
+        parts: Ints = (total * np.array(edge.shares)).astype(np.int64)
+        return parts
     # An even shuffle: the parts differ by at most one byte, so that they add up.
     return total // consumers + (np.arange(consumers) < total % consumers).astype(np.int64)
 

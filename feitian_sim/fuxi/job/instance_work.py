@@ -170,7 +170,7 @@ class _Run:
 
     # Steps 1 to 3: reading and sorting
 
-    def _read_files(self) -> Generator[Any, Any, None]:
+    def _read_files(self) -> Generator[Any, Any]:
         try:
             client = self._context.pangu()
             for split in self._work.splits:
@@ -352,7 +352,7 @@ class _Run:
         else:
             self._write_local()
 
-    def _write_file(self) -> Generator[Any, Any, None]:
+    def _write_file(self) -> Generator[Any, Any]:
         work = self._work
         task = work.task
         path = format_staged_path(task.app, work.piece)

@@ -89,7 +89,7 @@ class JobServer(AppMasterServer):
         self._owner.process(self._locate_inputs())
         self._file.open(self._on_session_opened)
 
-    def _locate_inputs(self) -> Generator[Any, Any, None]:
+    def _locate_inputs(self) -> Generator[Any, Any]:
         client = None
         if any(task.files for task in self._plan.tasks) and self._host.pangu is not None:
             client = self._host.pangu(f"fuxi.job.{self._app}.{self._attempt}")
@@ -305,7 +305,7 @@ class JobServer(AppMasterServer):
 
     # Step 5: the end of the job
 
-    def _commit(self, final_paths: dict[str, str]) -> Generator[Any, Any, None]:
+    def _commit(self, final_paths: dict[str, str]) -> Generator[Any, Any]:
         """Make the job's output visible, pass it to the committer if there is one, and end the job."""
         reason = yield from self._rename_output(final_paths)
         committer = self._plan.committer
@@ -331,7 +331,7 @@ class JobServer(AppMasterServer):
             else:
                 return ""
 
-    def _run_committer(self, committer: JobCommitter, files: list[str]) -> Generator[Any, Any, None]:
+    def _run_committer(self, committer: JobCommitter, files: list[str]) -> Generator[Any, Any]:
         reason = yield from committer.commit(self._host, files)
         self._end(not reason, reason)
 

@@ -70,7 +70,7 @@ def select_renames(paths: Iterable[str], final_paths: Mapping[str, str]) -> dict
 
 def commit_files(
     sim: Simulation, client: PanguClient, app: str, final_paths: Mapping[str, str], contents: dict[str, Content]
-) -> Generator[Any, Any, None]:
+) -> Generator[Any, Any]:
     """Rename the committed files that are still staged, and their ``contents``. Raises the errors of Pangu."""
 
     def rename(path: str, final_path: str) -> Steps:

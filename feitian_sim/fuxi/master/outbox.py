@@ -7,15 +7,12 @@ outbox: both are sent, because the receiver must explicitly return the grant.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import Generic, TypeVar
 
 from feitian_sim.fuxi.messages import Allow, Allowance, Granted, Holding
 from feitian_sim.fuxi.resources import Vector
 
-Message = TypeVar("Message", Allow, Granted)
 
-
-class Outbox(ABC, Generic[Message]):
+class Outbox[Message: (Allow, Granted)](ABC):
     """Tracks the sequence numbers and the one unacknowledged message of a receiver.
 
     Sequence numbers continue after a reset, because an earlier message may still be in flight. If its number were reused,

@@ -58,7 +58,7 @@ class PanguSource:
             raise SourceUnavailable(f"{package} is still being written")
         return size_bytes
 
-    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
+    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any]:
         """Read a part of a package, then write it to a disk of this machine."""
         try:
             yield from self._client().read_file(self._resolve_path(package), first_byte, size_bytes)

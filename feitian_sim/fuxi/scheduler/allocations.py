@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from feitian_sim.fuxi.progress import JobProgress
 from feitian_sim.fuxi.resources import ONE_GPU, Vector
@@ -25,7 +25,7 @@ MASTER = 0
 ELASTIC, GANG, UNADMITTED = 0, 1, 2
 
 #: A unit in a wait queue: its negated priority, its party's key, its turn, a serial number, and itself.
-Entry: TypeAlias = "tuple[int, float, tuple[int, int, int, int], int, Unit]"
+type Entry = tuple[int, float, tuple[int, int, int, int], int, Unit]
 
 #: ``fairness``: to be returned between two instances; the application keeps it until then. ``gang``: another
 #: process of its gang was preempted.

@@ -11,14 +11,14 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from feitian_sim.fuxi.scheduler.allocations import Machine, Unit, sum_counts
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.fuxi.scheduler.quota import Group, add
 
 #: The number of victims of each unit: processes on the machine, or 1 for a whole gang.
-Victims: TypeAlias = dict[Unit, int]
+type Victims = dict[Unit, int]
 
 #: Below all priorities.
 NO_VICTIM = -(1 << 62)

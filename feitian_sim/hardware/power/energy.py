@@ -91,7 +91,9 @@ class EnergyAccount:
         there = self._network.links
         rates = [there.get_nominal_bytes_per_s(link) for link in links]
         prices = [there.byte_femtojoules[link] for link in links]
-        there.byte_femtojoules[bundle] = round(sum_sequentially(map(mul, prices, rates)) / sum_sequentially(rates))
+        there.byte_femtojoules[bundle] = round(
+            sum_sequentially(map(mul, prices, rates, strict=True)) / sum_sequentially(rates)
+        )
 
     def _turn(self, switch: str, reasons: int) -> None:
         if switch in self._draws:

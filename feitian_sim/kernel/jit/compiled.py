@@ -26,7 +26,7 @@ from functools import cache, partial, wraps
 from pathlib import Path
 from time import thread_time  # noqa: TID251 (it only chooses between forms with equal results)
 from types import CodeType, FunctionType, ModuleType
-from typing import Any, Literal, TypeVar, cast
+from typing import Any, Literal, cast
 
 import numpy as np
 import numpy.typing as npt
@@ -34,9 +34,6 @@ import numpy.typing as npt
 from feitian_sim.kernel.jit.array_views import release_views, view_arguments
 from feitian_sim.kernel.jit.cache import use_cache
 from feitian_sim.kernel.jit.forecast import WorkForecast
-
-T = TypeVar("T")
-F = TypeVar("F", bound=Callable[..., Any])
 
 #: The least work of a loop between two lookups in the cache.
 _LOOKUP_EVERY_S = 0.05
@@ -73,7 +70,9 @@ class _Process:
 _process = _Process("never" if os.environ.get("NUMBA_DISABLE_JIT") == "1" else os.environ.get("FEITIAN_COMPILE", "auto"))
 
 
-def compiled(cost_us: Callable[..., float], *, frequent: bool = False, steady: bool = False) -> Callable[[F], F]:
+def compiled[F: Callable[..., Any]](
+    cost_us: Callable[..., float], *, frequent: bool = False, steady: bool = False
+) -> Callable[[F], F]:
     """Return a decorator for a loop that Python calls, with positional arguments only.
 
     ``cost_us`` takes the loop's arguments and estimates the microseconds of an interpreted call, within a factor of about
@@ -89,19 +88,19 @@ def compiled(cost_us: Callable[..., float], *, frequent: bool = False, steady: b
     return decorate
 
 
-def inlined(function: F) -> F:
+def inlined[F: Callable[..., Any]](function: F) -> F:
     """Mark a function to be inlined into compiled callers, since a call would copy the descriptors of all its arrays."""
     INLINED.add(function)
     return function
 
 
-def allocating(function: F) -> F:
+def allocating[F: Callable[..., Any]](function: F) -> F:
     """Mark a function that creates arrays in compiled code. Apply it before :func:`compiled`."""
     ALLOCATING.add(function)
     return function
 
 
-def vectorized(function: F) -> F:
+def vectorized[F: Callable[..., Any]](function: F) -> F:
     """Mark a loop whose inner loops are long and straight enough for SIMD. Apply it before :func:`compiled`."""
     VECTORIZED.add(function)
     return function

@@ -187,7 +187,7 @@ def _intern_strings(column: Column) -> Column:
         return column
     first: dict[str, str] = {}
     texts = column.tolist()
-    return np.array(list(map(first.setdefault, texts, texts)), dtype=object)
+    return np.array(list(map(first.setdefault, texts, texts, strict=True)), dtype=object)
 
 
 def _merge(parts: Sequence[Mapping[str, Column] | Path], path: Path) -> None:

@@ -65,7 +65,7 @@ def is_within(path: Path, folder: Path) -> bool:
     """Whether a path is in a folder after all symbolic links are followed. False for an invalid path."""
     try:
         return path.resolve().is_relative_to(folder.resolve())
-    except (OSError, RuntimeError, ValueError):
+    except OSError, RuntimeError, ValueError:
         return False
 
 
@@ -86,7 +86,7 @@ def open_text(path: Path) -> io.TextIOWrapper:
         raise ScenarioError(f"{path}: cannot be read: {error.strerror or error}") from None
 
 
-def read_csv_rows(path: Path) -> Generator[tuple[int, list[str]], None, None]:
+def read_csv_rows(path: Path) -> Generator[tuple[int, list[str]]]:
     """Yield the line number and the cells of each row, the header first. Raises ScenarioError for an unreadable file."""
     with open_text(path) as text:
         reader = csv.reader(text, strict=True)

@@ -28,7 +28,7 @@ class _Placeholder(type):
 def create_placeholder(find: Callable[[], type[BaseModel]], kind: str = "") -> Any:
     """Return a type that stands for the model ``find()`` in a :class:`Deferred` union, in which its tag is ``kind``.
 
-    Like a ``type`` alias of Python 3.12, it is evaluated only when its ``__value__`` is read.
+    Like a ``type`` alias, it is evaluated only when its ``__value__`` is read.
     """
     return _Placeholder("Placeholder", (), {"find": staticmethod(find), "kind": kind})
 

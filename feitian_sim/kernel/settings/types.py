@@ -10,7 +10,7 @@ from abc import abstractmethod
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches
 from functools import cache
-from typing import Annotated, Any, ClassVar, Self, TypeVar
+from typing import Annotated, Any, ClassVar, Self
 
 from pydantic import (
     BaseModel,
@@ -25,8 +25,6 @@ from pydantic import (
 
 from feitian_sim.kernel import units
 from feitian_sim.kernel.settings.merge import merge
-
-Policy = TypeVar("Policy", bound=BaseModel)
 
 
 class StrictModel(BaseModel):
@@ -119,7 +117,9 @@ def keep_defaults(create_default: Callable[[], BaseModel]) -> BeforeValidator:
     return BeforeValidator(complete)
 
 
-def build_policy(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:
+def build_policy[Policy: BaseModel](
+    value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str
+) -> Policy:
     """Build a policy from an id in ``table`` or a ``{kind: id, ...options}`` mapping; pass objects through.
 
     ``what``: the kind of policy, for error messages. Raises ValueError for an id that is not in the table, and pydantic's

@@ -24,7 +24,7 @@ from array import array
 from collections.abc import Callable
 from functools import partial
 from types import MethodType
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 import simpy
 from simpy.events import NORMAL, Event, EventPriority
@@ -44,8 +44,6 @@ MESSAGE, ANSWER, TRANSFER = "message", "answer", "transfer"
 TIMER, WORK, PROCESS, EVENT = "timer", "work", "process", "event"
 #: The step before all others: what was built and scheduled before time 0.
 START = 0
-C = TypeVar("C", bound=Callable[..., Any])
-R = TypeVar("R")
 
 
 class Step(NamedTuple):
@@ -182,11 +180,11 @@ class CausalSimulation(Simulation):
 
     # Causes declared by models
 
-    def wrap_continuation(self, callback: C) -> C:
+    def wrap_continuation[C: Callable[..., Any]](self, callback: C) -> C:
         """See :class:`Simulation`."""
         return cast(C, partial(self._advance, self.cause, False, callback))
 
-    def mark_queued(self, callback: C) -> C:
+    def mark_queued[C: Callable[..., Any]](self, callback: C) -> C:
         """See :class:`Simulation`."""
         return cast(C, partial(self._advance, self.cause, True, callback))
 
@@ -200,7 +198,7 @@ class CausalSimulation(Simulation):
         self.cause = before
         return result
 
-    def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
+    def on_behalf[R](self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
         """See :class:`Simulation`."""
         started = self._states.get(state)
         if started is None:

@@ -85,7 +85,7 @@ class WritePath:
                 retry.progress.flows = [(target.chunk, pipeline.flows[-1])] if transfers[-1].disks else []
                 try:
                     broken = yield from self._await_transfer(retry.limit_wait(ended, self._deadline_ns), retry, renewal)
-                except (CallFailed, PanguError):
+                except CallFailed, PanguError:
                     _cancel(pipeline.flows)
                     raise
                 if broken is not None:

@@ -126,7 +126,7 @@ class StripedWrites:
 
     def _store(
         self, stripe: StripeAllocated, pieces: list[Extents], stored: list[int], retry: RetryState
-    ) -> Generator[Any, Any, None]:
+    ) -> Generator[Any, Any]:
         """Send the pieces that are not stored yet, and enter the server of each that is synced into ``stored``."""
         since_ns = retry.now_ns
         requests = {

@@ -112,7 +112,7 @@ def _compute_binomial(trials: int, ratio: float, length: int) -> Floats:
     below = np.arange(mode, 0, -1)
     rising = np.cumprod((trials - above) * ratio / ((above + 1) * (1 - ratio)))
     falling = np.cumprod(below * (1 - ratio) / ((trials - below + 1) * ratio))
-    terms = np.concatenate([falling[::-1], [1.0], rising, np.zeros(length - trials - 1)])
+    terms: Floats = np.concatenate([falling[::-1], [1.0], rising, np.zeros(length - trials - 1)])
     return terms / math.fsum(terms)
 
 

@@ -86,7 +86,7 @@ def _try_placement(policy: PlacementPolicy, cluster: ClusterConfig, pangu: Pangu
         else:
             stream = sim.stream("pangu.placement", "dataset")
             rows, weights = choose_servers(policy, view, pangu, stream, sizes).astype(np.int64), sizes.astype(np.float64)
-    except (ScenarioError, SimulatedError):
+    except ScenarioError, SimulatedError:
         # The run reports that in its own terms.
         return ""
     capacity = np.maximum(view.capacity_bytes, 1)

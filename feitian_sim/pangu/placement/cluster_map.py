@@ -256,8 +256,7 @@ class ClusterMap(ABC):
         disks = base.table.disks[group]
         if not (is_in[disks].all() and is_in[base.hashed.disks[group]].all()):
             disks = self.recompute(base, np.array([group]), is_in)[0]
-        servers = self.server_of[disks]
-        return servers
+        return np.asarray(self.server_of[disks])
 
     def predict_loss(self, is_lost: Mask) -> tuple[Ints, Servers]:
         """Return the groups that the loss of these disks displaces from the start, and their new disks."""

@@ -80,7 +80,7 @@ def _divide_bytes(total_bytes: float, shares: Ints, room_bytes: Ints) -> Floats:
     while (target_bytes > room_bytes).any():
         is_full |= target_bytes > room_bytes
         left_bytes = total_bytes - float(room_bytes[is_full].sum())
-        target_bytes = np.where(is_full, room_bytes, shares / max(1, shares[~is_full].sum()) * left_bytes)
+        target_bytes = np.where(is_full, room_bytes, shares / max(1, int(shares[~is_full].sum())) * left_bytes)
     return target_bytes
 
 

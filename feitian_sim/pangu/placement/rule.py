@@ -67,7 +67,8 @@ class SpreadRule:
         """
         if size_bytes is not None:
             return view.usable() * ((view.capacity_bytes - view.used_bytes) // max(size_bytes, 1))
-        return (view.capacity_bytes > 0) * (view.disks if self.machine > 1 else np.ones_like(view.disks))
+        has_disks = (view.capacity_bytes > 0).astype(np.int64)
+        return has_disks * view.disks if self.machine > 1 else has_disks
 
     def holds(self, view: ClusterView, rows: npt.ArrayLike) -> Mask:
         """Return whether each row of servers, int[n, pieces], keeps the rule: bool[n]."""

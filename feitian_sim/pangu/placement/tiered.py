@@ -84,7 +84,7 @@ class TieredPlacement(FixedGroupsPlacement):
         backups = int(self._backup.any())
         is_primary = (view.capacity_bytes > 0) & ~self._backup
         shares: npt.NDArray[np.float64] = is_primary * (self._replicas - backups) / is_primary.sum()
-        shares[self._backup] = 1 / max(1, self._backup.sum())
+        shares[self._backup] = 1 / max(1, int(self._backup.sum()))
         return shares
 
     def add_servers(self, view: ClusterView, servers: Sequence[int], stream: Stream) -> None:

@@ -100,7 +100,7 @@ def order_servers(selector: ReplicaSelector, replicas: Sequence[Replica], now_ns
     ordered = selector.order(replicas, now_ns, stream)
     try:
         servers = [replica.server for replica in ordered]
-    except (TypeError, AttributeError):
+    except TypeError, AttributeError:
         servers = []
     if len(servers) > count or set(servers) != given:
         raise build_result_error(selector, "order", ordered, f"each replica once, for the servers {sorted(given)}")

@@ -194,7 +194,7 @@ class Layout:
         loads = self.used_bytes.astype(np.float64)
         if unseen := estimate_unseen(times, math.comb(len(self.servers), 2), self.weight, loads, size=2):
             lacking = (len(self.servers) - 1 - widths) * (count_partners(pairs[times == 1]) > 0)
-            widths += np.rint(lacking * min(1.0, 2 * unseen / max(1, lacking.sum()))).astype(np.int64)
+            widths += np.rint(lacking * min(1.0, 2 * unseen / max(1, int(lacking.sum())))).astype(np.int64)
         return widths
 
     def _list_pairs(self) -> Iterator[Ints]:

@@ -41,7 +41,9 @@ class Spread:
     sd: float
 
 
-def spread_over(layout: Layout, domain: npt.NDArray[np.integer], used_bytes: npt.NDArray[np.number]) -> Spread:
+def spread_over(
+    layout: Layout, domain: npt.NDArray[np.integer], used_bytes: npt.NDArray[np.integer | np.floating]
+) -> Spread:
     """Return statistics of the fill of the failure domains with disks, given the domain and bytes of each server."""
     names, where = np.unique(domain[layout.servers], return_inverse=True)
     used = np.bincount(where, weights=used_bytes[layout.servers], minlength=len(names))

@@ -144,7 +144,7 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
         rows.append(Heading(metric["label"]))
         means = format_row([read_measured_value(cell) for cell in cells.values()], metric["unit"])
         coverages = [describe_coverage(cell["runs"], document["run_counts"][label]) for label, cell in cells.items()]
-        means = list(map(add_coverage, means, coverages))
+        means = list(map(add_coverage, means, coverages, strict=True))
         ends = [cell["interval"] if None not in (cell["interval"] or ()) else None for cell in cells.values()]
         for label, *estimate in zip(cells, means, format_intervals(ends, metric["unit"]), strict=True):
             change = ["", "", ""]

@@ -246,7 +246,7 @@ def format_cells(metric: Part, results: Sequence[Part], *, has_intervals: bool =
         interval = format_interval(cell["interval"], format_value) if has_intervals else ""
         return f"{format_value(cell['value'])}{suffix}{interval}"
 
-    return list(map(format_cell, results, cells))
+    return list(map(format_cell, results, cells, strict=True))
 
 
 def _is_bound(result: Part, cell: Part) -> bool:

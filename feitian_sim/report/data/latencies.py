@@ -110,7 +110,8 @@ def _scramble(rows: Column) -> Floats:
     bits = (rows.astype(np.uint64) + np.uint64(1)) * np.uint64(0x9E3779B97F4A7C15)
     bits = (bits ^ (bits >> np.uint64(30))) * np.uint64(0xBF58476D1CE4E5B9)
     bits = (bits ^ (bits >> np.uint64(27))) * np.uint64(0x94D049BB133111EB)
-    return (bits >> np.uint64(11)).astype(np.float64) / 2.0**53
+    uniforms: Floats = (bits >> np.uint64(11)).astype(np.float64) / 2.0**53
+    return uniforms
 
 
 def _select_dots(dots: Series, lots: Floats, count: int, duration_s: float) -> Column:

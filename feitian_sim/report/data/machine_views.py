@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -219,8 +219,10 @@ def _list_modules(roles: Iterable[str]) -> list[str]:
 def _build_alarm_view(run: StoredRun, view: View) -> View:
     if "shennong.watched" not in run.facts:
         return view
-    fired = [(*row, 1) for row in run.list_rows("shennong.alarm_fired", "time_s", "subject")]
-    resolved = [(*row, -1) for row in run.list_rows("shennong.alarm_resolved", "time_s", "subject")]
+    fired: list[tuple[Any, ...]] = [(*row, 1) for row in run.list_rows("shennong.alarm_fired", "time_s", "subject")]
+    resolved: list[tuple[Any, ...]] = [
+        (*row, -1) for row in run.list_rows("shennong.alarm_resolved", "time_s", "subject")
+    ]
     firing = [0] * len(run.machines)
     rows = [(place, 0.0, 0) for place in range(len(run.servers))]
     for time_s, subject, step in sorted([*fired, *resolved]):

@@ -90,9 +90,7 @@ class PackageCache:
         else:
             context.endpoint.owner.process(self._download(name, place, requested_ns, context))
 
-    def _download(
-        self, name: str, place: Deposit, requested_ns: int, context: DownloadContext
-    ) -> Generator[Any, Any, None]:
+    def _download(self, name: str, place: Deposit, requested_ns: int, context: DownloadContext) -> Generator[Any, Any]:
         try:
             size_bytes = yield from context.source.fetch_size_bytes(name)
         except (PackageMissing, SourceUnavailable) as error:

@@ -166,7 +166,7 @@ class Download:
             else:
                 yield from self._context.source.fetch(self._package, first_byte, size_bytes, self._disk)
             arrived = True
-        except (CallFailed, PackageMissing, SourceUnavailable):
+        except CallFailed, PackageMissing, SourceUnavailable:
             arrived = False
         self._coming &= ~bit
         if not self._deposit.is_there:

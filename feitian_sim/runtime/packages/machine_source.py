@@ -70,7 +70,7 @@ class MachineSource:
         reply: PackageFound = yield from self._request(FindPackage(package))
         return reply.size_bytes
 
-    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
+    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any]:
         """Download a byte range of a package to a disk of this machine."""
         yield from self._request(SendRange(package, first_byte, size_bytes, disk.name))
 

@@ -27,6 +27,6 @@ class PackageSource(Protocol):
         """The size of a package in bytes."""
         ...
 
-    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
+    def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any]:
         """Download a byte range of a package to a disk of this machine."""
         ...

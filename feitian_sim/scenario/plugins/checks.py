@@ -221,7 +221,7 @@ def _list_assignments(method: FunctionType) -> Iterator[tuple[int, str]]:
     steps = (step for step in dis.get_instructions(method) if step.opname != "EXTENDED_ARG")
     for load, store in pairwise(steps):
         if store.opname == "STORE_ATTR" and store.positions is not None:
-            # From Python 3.13 on, one instruction can load two variables.
+            # One instruction can load two variables.
             target = load.argval[-1] if isinstance(load.argval, tuple) else load.argval
             if target == "self":
                 yield store.positions.lineno or 1, store.argval
@@ -239,7 +239,7 @@ def _find_missing_yields(method: FunctionType, plugin: type[Any]) -> Iterator[tu
     try:
         lines, first_line = inspect.getsourcelines(method)
         tree = ast.parse(dedent("".join(lines)))
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return
     for node in ast.walk(tree):
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):

@@ -74,7 +74,7 @@ class _Import(NamedTuple):
 def _parse(file: Path) -> ast.Module:
     try:
         return ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         # It cannot be imported, so it reads nothing.
         return ast.parse("")
 

@@ -20,6 +20,8 @@ from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from hashlib import sha256
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import module_from_spec
 from inspect import get_annotations
 from pathlib import Path
 from types import CodeType, ModuleType
@@ -336,7 +338,7 @@ def _list_imports(file: Path) -> Iterator[str]:
     """The top-level names of the modules that a file imports; none for a file that is not Python."""
     try:
         tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError, OSError):
+    except SyntaxError, ValueError, OSError:
         return
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
@@ -375,7 +377,9 @@ def _convert_syntax_error(file: Path, error: SyntaxError) -> ScenarioProblems:
 
 def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
     _executed_files.get([]).append(file)
-    module = ModuleType(f"feitian_user_{file.stem}")
+    name = f"feitian_user_{file.stem}"
+    # Python warns about a module without a specification whenever it formats a traceback.
+    module = module_from_spec(ModuleSpec(name, SourceFileLoader(name, str(file)), origin=str(file)))
     module.__file__ = str(file)
     loading = sys.modules.get(module.__name__)
     if loading is not None and loading.__file__ == module.__file__:

@@ -134,7 +134,7 @@ class ApplicationServer:
         self._threads.change(1)
         self._owner.process(self._execute(call))
 
-    def _execute(self, call: IncomingCall) -> Generator[Any, Any, None]:
+    def _execute(self, call: IncomingCall) -> Generator[Any, Any]:
         visit: m.Visit = call.message.visit
         page, sim = self._pages.get(visit.page), self._sim
         started_ns = sim.now

@@ -12,7 +12,7 @@ from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import fields
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgpack
 
@@ -22,7 +22,6 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.runtime.elected_server import ElectedServer
 
-R = TypeVar("R")
 #: A record that replaces another one, or (kind, id) of one that is removed.
 Change = Any | tuple[type[Any], str]
 #: Checkpoint interval: changes after which the log is rolled, starting with a snapshot of all records.
@@ -91,7 +90,7 @@ class RecordLog:
         self._on_durable(self._list_records())
         self._since_checkpoint = len(values)
 
-    def get_all(self, kind: type[R]) -> dict[str, R]:
+    def get_all[R](self, kind: type[R]) -> dict[str, R]:
         """Return all records of class ``kind``, keyed by id."""
         return self._tables[kind]
 

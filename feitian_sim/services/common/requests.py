@@ -156,7 +156,7 @@ class MasterCaller:
             self._sim.trace(RequestDecided, self._service, key, is_rejected=True)
         return self._errors.error(code, text)
 
-    def _sleep(self, pause_ns: int) -> Generator[Any, Any, None]:
+    def _sleep(self, pause_ns: int) -> Generator[Any, Any]:
         """Wait on a timer of the client's process, which stops if that is paused or dies."""
         woken = CallEvent(self._sim)
         self._endpoint.owner.call_later(pause_ns, woken.arrived, None)

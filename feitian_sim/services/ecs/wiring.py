@@ -170,7 +170,7 @@ class EcsCell:
         self._workers_started += 1
         self._check_if_ready()
 
-    def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
+    def _write_images(self, machine: Machine) -> Generator[Any, Any]:
         pangu = self._pangu.client(machine, "ecs.images")
         for name, image in self.config.images.items():
             yield from write_initial_file(self._sim, pangu, format_image_path(name), image.size)

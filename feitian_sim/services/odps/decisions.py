@@ -20,7 +20,7 @@ def describe_decisions(tables: Tables) -> Iterator[Action | str]:
     labels = {query: format_label(load, name) for query, load, name in zip(*sent, strict=True)}
     for code in dict.fromkeys(tables.read_column("odps.statement_failed", "code").tolist()):
         failed = select_rows(tables.columns("odps.statement_failed"), code=code)
-        queries = list(map(format_label, failed["load"], failed["name"]))
+        queries = list(map(format_label, failed["load"], failed["name"], strict=True))
         names = format_list(dict.fromkeys(queries))
         times = f" {len(queries):,} times, first" if len(queries) > 1 else ""
         text = f"fails {names}{times} with {code}: {failed['text'][0]}"

@@ -217,7 +217,7 @@ def _matches(reported: list[list[str]], right: list[tuple[Any, ...]], *, is_orde
     if len(reported) != len(right):
         return False
     if is_ordered:
-        return all(map(_same, reported, right))
+        return all(map(_same, reported, right, strict=True))
     left = list(right)
     for row in reported:
         place = next((at for at, other in enumerate(left) if _same(row, other)), None)

@@ -110,7 +110,7 @@ class OdpsMaster(ElectedServer[Term]):
         """Start a leadership term: load the records from the log, then serve requests."""
         self.process.owner.process(self._start(self.epoch))
 
-    def _start(self, epoch: int) -> Generator[Any, Any, None]:
+    def _start(self, epoch: int) -> Generator[Any, Any]:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"odps.master.{epoch}")
         log = RecordLog(self, pangu, f"{FOLDER}/master/", epoch, (*KINDS, StoredAnswer))

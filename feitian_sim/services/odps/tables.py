@@ -137,7 +137,7 @@ def _choose_nearest_type(kind: pa.DataType) -> pa.DataType:
         return pa.int64()
     try:
         return parse_arrow_type(format_type_name(kind))
-    except (KeyError, ParseError):
+    except KeyError, ParseError:
         return pa.string()
 
 

@@ -143,11 +143,11 @@ class Warehouse:
             self.owner.process(self._delete_unused(files))
         then()
 
-    def _delete_unused(self, files: Sequence[str]) -> Generator[Any, Any, None]:
+    def _delete_unused(self, files: Sequence[str]) -> Generator[Any, Any]:
         yield from self._delete(files)
         self.log.write([(UnusedFile, path) for path in files])
 
-    def delete_files_in(self, folder: str) -> Generator[Any, Any, None]:
+    def delete_files_in(self, folder: str) -> Generator[Any, Any]:
         """Delete the files in a folder that no table references, waiting out an outage of Pangu."""
         while True:
             with suppress(PanguError):
@@ -157,7 +157,7 @@ class Warehouse:
                 yield from self._delete(files)
             yield self._sim.timeout(_RETRY_NS)
 
-    def _delete(self, files: Sequence[str]) -> Generator[Any, Any, None]:
+    def _delete(self, files: Sequence[str]) -> Generator[Any, Any]:
         """Delete unreferenced files. A query that is still reading such a file fails, as in the real service."""
         for path in files:
             self._contents.pop(path, None)

@@ -76,7 +76,7 @@ class OdpsCell:
 
     # The tables of the scenario
 
-    def _load(self) -> Generator[Any, Any, None]:
+    def _load(self) -> Generator[Any, Any]:
         """Write the initial tables to Pangu concurrently, and register them with the master."""
         machine = self._context.datacenter.setup_machine
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
@@ -86,7 +86,7 @@ class OdpsCell:
                 self._sim.emit(SetupTraffic(link_class, size_bytes))
         self._ready.open()
 
-    def _write(self, machine: Machine, table: Table, partitions: tuple[FirstPartition, ...]) -> Generator[Any, Any, None]:
+    def _write(self, machine: Machine, table: Table, partitions: tuple[FirstPartition, ...]) -> Generator[Any, Any]:
         """Write a table's files, each from a different machine, then register the table with the master."""
         found: list[Partition] = []
         writing: list[Any] = []
@@ -105,7 +105,7 @@ class OdpsCell:
         if table.has_rows and self._sim.facts.wants(TablePreloaded):
             self._sim.emit(_build_preload_fact(table, found, self.contents))
 
-    def _register(self, client: OdpsClient, table: Table, partitions: tuple[Partition, ...]) -> Generator[Any, Any, None]:
+    def _register(self, client: OdpsClient, table: Table, partitions: tuple[Partition, ...]) -> Generator[Any, Any]:
         """Register a table, retrying while no master is available or the capability has expired."""
         try:
             yield from retry_setup(
@@ -114,7 +114,7 @@ class OdpsCell:
         except OdpsError as error:
             raise ScenarioError(f"odps: the table {table.name} cannot be created: {error}") from None
 
-    def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
+    def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any]:
         """Write a file from a server. If that falls silent, perhaps for good, start again from the setup machine."""
         sim, datacenter, size_bytes = self._sim, self._context.datacenter, max(1, size_bytes)
         server, writer = datacenter.machines[number % len(datacenter.machines)], sim.owner(f"odps.load.{path}")

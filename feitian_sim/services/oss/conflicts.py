@@ -9,14 +9,12 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Generator
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from feitian_sim.kernel import SimulatedError, Simulation
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.names import RowKey
-
-_Result = TypeVar("_Result")
 
 
 class Conflict(Exception):
@@ -30,7 +28,7 @@ class ConflictQueues:
         self._sim = sim
         self._queues: dict[RowKey, deque[CallEvent]] = {}
 
-    def run(self, key: RowKey, attempt: Callable[[], Generator[Any, Any, _Result]]) -> Generator[Any, Any, _Result]:
+    def run[Result](self, key: RowKey, attempt: Callable[[], Generator[Any, Any, Result]]) -> Generator[Any, Any, Result]:
         """Repeat ``attempt()`` until it raises no :class:`Conflict`, and return its result.
 
         If OTS fails a write, those that wait for it fail too, instead of timing out one after another.

@@ -97,7 +97,7 @@ class OssCell:
         endpoint = self._kuafu.open_endpoint(owner, machine, port, credential or self._identities.issue_for_user(name))
         return ObjectClient(endpoint, self._names.prepare_resolver(machine), self.config.client, name=name, load=load)
 
-    def _create_tables(self) -> Generator[Any, Any, None]:
+    def _create_tables(self) -> Generator[Any, Any]:
         machine = self._setup_machine
         owner = self._sim.owner("oss.setup")
         endpoint = self._kuafu.open_endpoint(owner, machine, _FIRST_CLIENT_PORT, self._identities.issue_for_user("oss"))

@@ -162,7 +162,7 @@ class OtsCell:
             raise ScenarioError(f"ots: Fuxi rejects the service {self._service.name}: {answer}")
         self._sim.process(self._create_tables(tables))
 
-    def _create_tables(self, tables: TableClient) -> Generator[Any, Any, None]:
+    def _create_tables(self, tables: TableClient) -> Generator[Any, Any]:
         for table in self._tables.values():
             yield from ensure_table(self._sim, tables, table.name, table.key)
             yield from self.await_partitions(tables, table.name)

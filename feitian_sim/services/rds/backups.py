@@ -111,7 +111,7 @@ class BackupStore:
         while True:
             try:
                 backup, parts = restore_plan(*(yield from list_backups(objects, bucket, wanted.database)), wanted.at)
-            except (NotArchivedYet, OssError):
+            except NotArchivedYet, OssError:
                 # The source database may still be archiving.
                 yield member.sim.timeout(_CHECK_NS)
             else:

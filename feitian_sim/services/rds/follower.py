@@ -129,7 +129,7 @@ class Follower:
             if reply.common_lsn < log.last_lsn or not reply.is_kept or foreign or storage.is_partial:
                 yield from self._copy(address, reply, all_pages=not reply.is_kept or foreign or storage.is_partial)
                 return False
-        except (CallFailed, _CopyRejected):
+        except CallFailed, _CopyRejected:
             return False
         finally:
             self._is_requesting = False

@@ -106,9 +106,7 @@ class DatabaseInstances:
         yield from self._run(client, instances[0], hosts)
         self._run_all(client, instances[1:])
 
-    def _run(
-        self, client: InstanceClient, instance: MemberInstance, hosts: Sequence[str] = ()
-    ) -> Generator[Any, Any, None]:
+    def _run(self, client: InstanceClient, instance: MemberInstance, hosts: Sequence[str] = ()) -> Generator[Any, Any]:
         database, is_rejected = instance.settings.database, False
         group = f"rds/{database.name}"
         if len(self._cluster.zone_names) > 1:

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
-from typing import TypeVar
 
 import numpy as np
 
 from feitian_sim.shennong.rules.rule import Floats, Ints, Subjects
-
-Key = TypeVar("Key", bound=Hashable)
 
 
 class PeerGroups:
@@ -28,7 +25,7 @@ class PeerGroups:
         return self._codes
 
 
-def factorize_keys(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
+def factorize_keys[Key: Hashable](keys: Iterable[Key]) -> tuple[list[Key], Ints]:
     """Return the distinct keys in order of first appearance, and each input key's index in that list."""
     code_by_key: dict[Key, int] = {}
     codes = np.array([code_by_key.setdefault(key, len(code_by_key)) for key in keys], dtype=np.int64)

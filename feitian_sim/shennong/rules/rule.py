@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from dataclasses import dataclass
-from typing import Annotated, Literal, Protocol, TypeVar
+from typing import Annotated, Literal, Protocol
 
 import numpy as np
 import numpy.typing as npt
@@ -22,7 +22,6 @@ from feitian_sim.kernel.units import parse_value
 
 Floats = npt.NDArray[np.float64]
 Ints = npt.NDArray[np.int64]
-Item = TypeVar("Item", np.float64, np.int64, np.bool_)
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,7 +221,9 @@ def parse_signed_quantity(given: float | str, unit: str, key: str) -> float:
     return sign * parse_value(text, unit, key)
 
 
-def pad_rows(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
+def pad_rows[Item: (np.float64, np.int64, np.bool_)](
+    column: npt.NDArray[Item], count: int, fill: float
+) -> npt.NDArray[Item]:
     """Extend an array with one row per monitored entity to ``count`` rows, padding with ``fill``."""
     if len(column) == count:
         return column

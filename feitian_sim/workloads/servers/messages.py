@@ -6,16 +6,14 @@ from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import dataclass, field, is_dataclass
 from numbers import Integral
-from typing import Any, TypeVar
+from typing import Any
 
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kuafu.messages import wire_bytes
 from feitian_sim.kuafu.method_stats import mark_plugin_message
 
-Method = TypeVar("Method", bound=Callable[..., Any])
 
-
-def handles(message_class: type) -> Callable[[Method], Method]:
+def handles[Method: Callable[..., Any]](message_class: type) -> Callable[[Method], Method]:
     """Mark a method of a ``Server`` as the handler of a data class. What the method returns is the reply.
 
     Raises ScenarioError if ``message_class`` is not a data class.

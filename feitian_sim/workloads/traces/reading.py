@@ -12,7 +12,7 @@ from itertools import islice
 from operator import attrgetter
 from pathlib import Path
 from types import MappingProxyType
-from typing import Generic, Literal, TypeVar
+from typing import Literal
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import format_duration
@@ -31,7 +31,6 @@ from feitian_sim.workloads.traces.tpch import read_tpch
 from feitian_sim.workloads.traces.wfformat import read_wfformat
 
 Reader = Callable[[Path, TraceAccount], Iterator[TraceJob]]
-Row = TypeVar("Row", TraceJob, InstanceRequest, BlockRequest)
 #: Up to this many selected jobs stay in memory, which saves parsing them twice; about 20 MB.
 KEPT_JOBS = 20_000
 _arrival_ns = attrgetter("arrive_ns")
@@ -241,7 +240,7 @@ class _OutOfOrderError(Exception):
     """A file is not sorted by arrival."""
 
 
-class _Selector(Generic[Row]):
+class _Selector[Row: (TraceJob, InstanceRequest, BlockRequest)]:
     """One pass over a trace's files, which yields the selected jobs by arrival, timed from the start of the window."""
 
     def __init__(
@@ -321,7 +320,7 @@ class _Selector(Generic[Row]):
 
 
 @dataclass(frozen=True, slots=True)
-class _Reread(Generic[Row]):
+class _Reread[Row: (TraceJob, InstanceRequest, BlockRequest)]:
     """The jobs of files that have been checked."""
 
     selector: Callable[[], _Selector[Row]]

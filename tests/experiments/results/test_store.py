@@ -79,7 +79,7 @@ def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
 
 
 def test_two_writers_of_one_folder_do_not_meet(tmp_path: Path) -> None:
-    context = multiprocessing.get_context("fork")
+    context = multiprocessing.get_context("spawn")
     answers = context.Queue()
     with stage_folder(tmp_path, "a-1"):
         other = context.Process(target=_try_to_build, args=(tmp_path, answers))

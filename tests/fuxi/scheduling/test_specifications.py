@@ -204,7 +204,7 @@ def test_a_reservation_is_for_the_earliest_start_and_withholds_just_enough():
         if planned is None:
             continue
         withheld = [planned.withheld.get(machine, (0, 0, 0)) for machine in accounting.machines]
-        assert all(map(fits, withheld, state.free)), seed
+        assert all(map(fits, withheld, state.free, strict=True)), seed
         assert state.count_slots(job, ended[start_ns], withheld) >= count, seed
         for machine in state.machines:
             for step in (step for step in [(1, 0, 0), (0, 1, 0)] if fits(step, withheld[machine])):

@@ -141,7 +141,7 @@ def test_an_owner_takes_its_flows_along(sim, transfers):
 def test_a_killed_process_that_cancels_in_its_finally_frees_its_share_at_once(sim, transfers):
     owner = sim.owner("a")
 
-    def work() -> Generator[Any, Any, None]:
+    def work() -> Generator[Any, Any]:
         flow = transfers.start("mine", 0, 1, RATE, owner=owner)
         try:
             yield sim.timeout(100 * SECOND)
@@ -160,7 +160,7 @@ def test_what_a_dying_process_does_to_others_flows_never_stops_the_network(sim, 
     owner = sim.owner("a")
     other = transfers.start("other", 0, 1, RATE)
 
-    def work() -> Generator[Any, Any, None]:
+    def work() -> Generator[Any, Any]:
         try:
             yield sim.timeout(100 * SECOND)
         finally:

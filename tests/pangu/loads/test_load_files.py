@@ -33,7 +33,7 @@ class FakeClient:
     def __init__(self, cell: FakeCell, machine: str, name: str, load: str) -> None:
         self.cell, self.machine, self.name, self.load = cell, machine, name, load
 
-    def _take(self, *what: object) -> Generator[Any, Any, None]:
+    def _take(self, *what: object) -> Generator[Any, Any]:
         self.cell.done.append((self.cell.sim.now / SECOND, self.name, *what))
         if self.cell.took_ns:
             yield self.cell.sim.timeout(self.cell.took_ns)

@@ -35,7 +35,7 @@ def _read_for(harness: CellHarness, readers: int, until_s: float) -> list[tuple[
     ended: list[tuple[int, int]] = []
     names = [f"r{number % 4}/m{1 + number // 4 % 5}" for number in range(readers)]
 
-    def reader(name: str, number: int) -> Generator[Any, Any, None]:
+    def reader(name: str, number: int) -> Generator[Any, Any]:
         client = harness.client(name, f"reader-{number}")
         # One after the other, lest all of them end at one instant.
         yield harness.sim.timeout(number * SECOND // 9)

@@ -150,7 +150,7 @@ def test_tables_are_created_listed_described_and_deleted(harness: Harness) -> No
     harness.fill("abc", 60)
     with_rows = len(harness.partitions.rows)
 
-    def write_late() -> Generator[Any, Any, None]:
+    def write_late() -> Generator[Any, Any]:
         yield harness.sim.timeout(10 * SECOND)
         yield from late.put("orders", ("late", 1), {"n": 1})
 
@@ -188,7 +188,7 @@ def test_of_two_clients_that_create_a_table_one_is_rejected(harness: Harness) ->
     key: dict[str, Any] = {"id": "binary"}
     codes: list[str] = []
 
-    def create(client: TableClient) -> Generator[Any, Any, None]:
+    def create(client: TableClient) -> Generator[Any, Any]:
         try:
             yield from client.create_table("carts", key)
             codes.append("")

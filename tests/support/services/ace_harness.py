@@ -96,7 +96,7 @@ class FakeEcs:
         self.made += 1
         self._boot(name, old.boot + 1, old.settings)
 
-    def change(self, instance: str, change: str, *, waits: bool = True) -> Generator[Any, Any, None]:
+    def change(self, instance: str, change: str, *, waits: bool = True) -> Generator[Any, Any]:
         assert change == "delete"
         found = self.instances.get(instance)
         if found is not None:

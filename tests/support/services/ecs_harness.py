@@ -59,7 +59,7 @@ class EcsHarness:
         results: list[Any] = [None] * len(operations)
         left = [len(operations)]
 
-        def execute(number: int, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, None]:
+        def execute(number: int, steps: Generator[Any, Any, Any]) -> Generator[Any, Any]:
             try:
                 results[number] = yield from steps
             except EcsError as error:

@@ -15,6 +15,7 @@ from functools import partial
 from itertools import count, islice
 from pathlib import Path
 from time import process_time
+from typing import Any
 
 from ruamel.yaml.error import YAMLError
 
@@ -136,7 +137,7 @@ def _reproduce(cause: str, max_cpu_s: float, case: Case) -> Verdict:
         # A deleted key takes its default, which can be much larger.
         with _cpu_limit(max_cpu_s):
             findings = evaluate(Trial(case.scenario), [cause.partition(":")[0]])
-    except (ScenarioError, _OutOfTime):
+    except ScenarioError, _OutOfTime:
         return Verdict("rejected")
     return Verdict("finding", cause, findings[cause]) if cause in findings else Verdict("accepted")
 
@@ -180,7 +181,7 @@ def _run_scenario(options: argparse.Namespace, number: int) -> Record:
     except _OutOfTime:
         return _record(options, number, {"the scenario is too slow": f"over {_MAX_CPU_S} CPU s"})
     cpu_s = process_time() - start_s
-    record = _record(options, number, findings) | {"comparisons": trial.comparisons, "sampling": sampling}
+    record: dict[str, Any] = _record(options, number, findings) | {"comparisons": trial.comparisons, "sampling": sampling}
     if (cause := record["cause"]) and options.shrink_seconds:
         verdict, reproduce = Verdict("finding", cause, findings[cause]), partial(_reproduce, cause, cpu_s)
         shrunk = shrink(Case(scenario), verdict, options.shrink_seconds, reproduce)

@@ -573,7 +573,7 @@ def _service(random: Random, name: str) -> Node:
     pace: Node = {"arrival": {"kind": "poisson", "rate": f"{random.randint(4, 8)}/s"}}
     if random.random() < 0.5:
         pace = {"clients": random.choice((2, 4)), "think": "400ms"}
-    scenario = _timed(span_s, start_s) | {"name": name, "cluster": cluster} | SERVICES[name](random, pace)
+    scenario: Node = _timed(span_s, start_s) | {"name": name, "cluster": cluster} | SERVICES[name](random, pace)
     for load in scenario.get("load", ()):
         load |= {"name": "users", "start": f"{start_s}s"}
     if random.random() < 0.4:

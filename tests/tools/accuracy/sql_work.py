@@ -92,15 +92,22 @@ def compare_forms(odps: Mapping[str, Any], queries: list[str]) -> Iterator[Findi
     factor = _ROWS / max(table["rows"] for table in odps["tables"])
     sized_tables = [_shrink(table, factor) for table in odps["tables"]]
     contents = {table["name"]: _generate(table) for table in sized_tables}
-    settings = {**odps, "split": "128KiB", "exchange_split": "256KiB", "costs": {"start": "0s", "scan": 0}}
+    settings: dict[str, Any] = {
+        **odps,
+        "split": "128KiB",
+        "exchange_split": "256KiB",
+        "costs": {"start": "0s", "scan": 0},
+    }
     with TemporaryDirectory() as folder:
-        real_tables = []
+        real_tables: list[dict[str, Any]] = []
         for table in sized_tables:
             file = f"{table['name']}.parquet"
             pyarrow.parquet.write_table(contents[table["name"]], Path(folder, file))
             real_tables.append(table | {"file": file, "rows": None, "statistics": {}})
-        real = OdpsHarness(Path(folder), **settings | {"tables": real_tables})
-    sized = OdpsHarness(**settings | {"tables": sized_tables})
+        settings["tables"] = real_tables
+        real = OdpsHarness(Path(folder), **settings)
+    settings["tables"] = sized_tables
+    sized = OdpsHarness(**settings)
     for text in queries:
         by_size = _measure(sized, text)
         with_rows = _measure(real, text)

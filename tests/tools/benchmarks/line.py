@@ -81,7 +81,7 @@ def timeout_s(rounds: int = 3) -> float:
     of a shared machine changes by the second.
     """
 
-    def sleeper(environment: simpy.Environment, delay: int) -> Generator[simpy.Event, None, None]:
+    def sleeper(environment: simpy.Environment, delay: int) -> Generator[simpy.Event]:
         for _ in range(_NAPS):
             yield environment.timeout(delay)
 

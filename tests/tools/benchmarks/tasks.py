@@ -76,13 +76,13 @@ def _bare() -> float:
     orders = [simpy.Store(environment) for _ in range(RACKS * PER_RACK)]
     done = [0]
 
-    def host(number: int) -> Generator[Any, Any, None]:
+    def host(number: int) -> Generator[Any, Any]:
         while True:
             work_s = yield orders[number].get()
             yield environment.timeout(work_s + WAY_S)
             answers.put(number)
 
-    def master() -> Generator[Any, Any, None]:
+    def master() -> Generator[Any, Any]:
         for number in range(len(orders)):
             answers.put(number)
         for work_s in works:

@@ -217,7 +217,7 @@ def _draw_gpu_jobs(random: Random) -> Node:
 
 
 def _draw_shuffle(random: Random) -> Node:
-    cluster = _draw_cluster(random, cores=4, disks=1) | {"machines_per_rack": 3}
+    cluster: Node = _draw_cluster(random, cores=4, disks=1) | {"machines_per_rack": 3}
     cluster["machine"]["disk"]["read_bandwidth"] = "20MB/s"
     tasks = {
         "map": {"instances": 8, "time": "100ms", "resources": {"cpu": 3}, "output": {"bytes": "200MB"}},

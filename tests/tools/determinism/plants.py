@@ -207,7 +207,7 @@ def environment(platform: Platform) -> None:
 def wall_clock_in_a_process(platform: Platform) -> None:
     """In a SimPy process, which is named by its generator."""
 
-    def waiting(sim: Simulation) -> Generator[Any, Any, None]:
+    def waiting(sim: Simulation) -> Generator[Any, Any]:
         while True:
             yield sim.timeout(1 + time.time_ns() % MILLISECOND)
 

@@ -1,6 +1,6 @@
 """``make determinism``: compares the digests of a scenario under variations that must not matter.
 
-Each variation runs in its own process: eight hash seeds, each available CPython that has the packages, CPU
+Each variation runs in its own process: eight hash seeds, CPU
 features switched off for numpy, other variants of libm, other kernels and thread counts of BLAS, another CPU for
 compiled loops. A variation without effect proves nothing, so each process also reports an observation that shows the
 effect; a variation that cannot take effect on this machine is marked. Another seed must give another digest.
@@ -10,22 +10,17 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.runs.same_code import build_child_environment
-from tests.support.paths import REPOSITORY
-from tests.support.timing import HANG_TIMEOUT_S
 
 SEED = 1
 _HASH_SEEDS = range(8)
-_PYTHONS = ("3.11", "3.12", "3.13", "3.14")
 #: Names that numpy has used for these features; each version ignores names that it does not know.
 _FEATURES = "X86_V4 X86_V3 AVX512F AVX512_SKX AVX512_CLX AVX512_CNL AVX512_ICL AVX512_SPR AVX2 FMA3"
 _LIBM = "glibc.cpu.hwcaps=-AVX512F,-FMA,-FMA4,-AVX2,-AVX2_Usable,-FMA_Usable,-AVX512F_Usable"
@@ -43,7 +38,6 @@ class Variation:
     environment: Mapping[str, str] = field(default_factory=dict)
     #: Key of the observation that must differ from the plain process; empty when there is none.
     shown_by: str = ""
-    python: str = sys.executable
     seed: int = SEED
     times: int = 1
 
@@ -65,8 +59,6 @@ def variations() -> Iterator[Variation]:
     yield Variation("twice in one process", times=2)
     for seed in _HASH_SEEDS:
         yield Variation(f"PYTHONHASHSEED={seed}", {"PYTHONHASHSEED": str(seed)}, "text_hash")
-    for version, python in _other_pythons():
-        yield Variation(f"CPython {version}", {}, "python", python)
     yield Variation("NPY_DISABLE_CPU_FEATURES", {"NPY_DISABLE_CPU_FEATURES": _FEATURES}, "numpy_features")
     yield Variation("GLIBC_TUNABLES", {"GLIBC_TUNABLES": _LIBM}, "libm")
     for core in _BLAS_CORES:
@@ -78,42 +70,14 @@ def variations() -> Iterator[Variation]:
     yield Variation("seed 2 (must differ)", seed=2)
 
 
-def _other_pythons() -> Iterator[tuple[str, str]]:
-    """Other CPythons that can import the simulator: environments beside the checkout, then the path."""
-    checkout = REPOSITORY
-    for version in _PYTHONS:
-        if version == f"{sys.version_info.major}.{sys.version_info.minor}":
-            continue
-        beside = checkout / f".venv-{version}" / "bin" / "python"
-        for candidate in (str(beside), shutil.which(f"python{version}")):
-            if candidate and _can_run(candidate, checkout):
-                yield version, candidate
-                break
-
-
-def _can_run(python: str, checkout: Path) -> bool:
-    try:
-        done = subprocess.run(
-            [python, "-c", f"import {_PROBE}, feitian_sim.scenario"],
-            cwd=checkout,
-            capture_output=True,
-            timeout=HANG_TIMEOUT_S,
-            check=False,
-        )
-    except (OSError, subprocess.TimeoutExpired):
-        return False
-    return done.returncode == 0
-
-
 def observe(variation: Variation, scenario: str, overrides: tuple[str, ...] = ()) -> dict[str, Any]:
     """Run the probe in a process with that variation."""
-    # Another Python has its own packages, so it gets only the PYTHONPATH variable of this one.
     given = [entry for entry in os.environ.get("PYTHONPATH", "").split(os.pathsep) if entry]
     variables = {**build_child_environment(given), **variation.environment}
     if "PYTHONHASHSEED" not in variation.environment:
         variables.pop("PYTHONHASHSEED", None)
     done = subprocess.run(
-        [variation.python, "-m", _PROBE, scenario, str(variation.seed), str(variation.times), *overrides],
+        [sys.executable, "-m", _PROBE, scenario, str(variation.seed), str(variation.times), *overrides],
         env=variables,
         capture_output=True,
         text=True,

@@ -10,7 +10,6 @@ from __future__ import annotations
 import ctypes
 import json
 import math
-import platform
 import sys
 from hashlib import blake2b
 from importlib import import_module
@@ -25,7 +24,6 @@ def observations() -> dict[str, Any]:
     """Properties of this process that results could depend on."""
     core, threads = _blas()
     return {
-        "python": platform.python_version(),
         "text_hash": hash("feitian"),
         "numpy_features": _numpy_features(),
         "numpy_exp": _numpy_exp(),

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass
 from functools import cached_property
+from typing import Any
 
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.faults.message_injector import FaultyMessages
@@ -134,6 +135,6 @@ def _shorten(load: Node) -> Node:
 
 def run_permanent(cell: Cell, duration_s: int, continuing: Collection[str]) -> CellRun:
     """Run a cell with a fault that never ends. To save time, only the loads ``continuing`` run for the whole duration."""
-    scenario = read_scenario() | {"duration": f"{duration_s}s", "faults": [cell.create_fault(None)]}
+    scenario: dict[str, Any] = read_scenario() | {"duration": f"{duration_s}s", "faults": [cell.create_fault(None)]}
     scenario["load"] = [load if load["name"] in continuing else _shorten(load) for load in scenario["load"]]
     return _run(scenario)

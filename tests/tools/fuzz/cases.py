@@ -416,7 +416,7 @@ def _target(values: Values, unit: str) -> Node:
     leader = {"leader": values.pick(references["leader"])} if references["leader"] else role
     zone = {"zone": values.pick(references["zone"] or ("z0",))}
     several = (zone if references["zone"] and values.chance(40) else {"rack": rack}) | {"mode": mode}
-    targets = {
+    targets: dict[str, tuple[dict[str, Any], ...]] = {
         "zone": (zone, {"zone": "*", "mode": mode}),
         "role": (role, leader),
         "rack": ({"rack": rack}, {"power_domain": "*", "mode": mode}),
@@ -425,7 +425,8 @@ def _target(values: Values, unit: str) -> Node:
         "disk": ({"disk": f"{machine}/d0"}, several, role),
     }
     share = {"machine": "[!c]*", "mode": "percent", "value": values.pick((30, 1, 100))}
-    return values.pick(targets.get(unit, ({"machine": machine}, several, role, leader, share)))
+    target: dict[str, Any] = values.pick(targets.get(unit, ({"machine": machine}, several, role, leader, share)))
+    return target
 
 
 def _fault(values: Values, kind: str) -> Node:

@@ -96,7 +96,7 @@ def _has_many_chunks(file: Path) -> bool:
     """Placing or checking such a dataset is finite work, but takes longer than the fuzzer waits for an event."""
     try:
         pangu = load(file, data=[DATA]).scenario.pangu
-    except (MemoryError, ScenarioError):
+    except MemoryError, ScenarioError:
         # A scenario that cannot be loaded had to be rejected, so the finding stands.
         return False
     return pangu is not None and estimate_chunk_count(pangu) > 200_000

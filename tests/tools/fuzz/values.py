@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 from hypothesis import strategies as st
 
@@ -17,7 +17,6 @@ from feitian_sim.kernel.units import parse_bandwidth, parse_duration, parse_freq
 from feitian_sim.scenario.reference.schema import build_scenario_schema
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-T = TypeVar("T")
 Node = dict[str, Any]
 KeyPath = tuple[str | int, ...]
 
@@ -82,7 +81,7 @@ class Values:
         #: The values that exist in this scenario for keys that refer to something, by the last part of the key.
         self.references: dict[str, Sequence[Any]] = {}
 
-    def pick(self, choices: Sequence[T]) -> T:
+    def pick[T](self, choices: Sequence[T]) -> T:
         """One of ``choices``."""
         # Hypothesis mixes constants of the project's code into ranges beyond 100, so that edits would change the cases.
         index = self._draw(st.integers(0, min(len(choices), 100) - 1))

@@ -75,7 +75,7 @@ class StorageResults:
         for model in reversed(MODELS):
             runs = simulate(self.folder / "scenario.yaml", self.experiment, model, _count_runs(self.experiment))
             timelines = [build_timeline(run, EVENT_S) for run in runs]
-            latencies[model] = list(map(_measure_simulated_latencies, runs, timelines))
+            latencies[model] = list(map(_measure_simulated_latencies, runs, timelines, strict=True))
             self._latencies.write_text(json.dumps(latencies) + "\n")
             _write_prediction(self._timelines[model], timelines)
 

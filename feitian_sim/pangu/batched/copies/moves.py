@@ -397,7 +397,7 @@ class Balancing(_Lane):
             lengths=self._lengths,
             chunks_on=cache(self._table.list_movable),
             holders=lambda group: tuple(server for server in table.server_of[table.disks[group]].tolist() if server >= 0),
-            moves=tuple(map(Move, groups.tolist(), sources.tolist(), targets.tolist(), sizes.tolist())),
+            moves=tuple(map(Move, groups.tolist(), sources.tolist(), targets.tolist(), sizes.tolist(), strict=True)),
             degraded=self._count_degraded(),
             stream=self._sim.stream("pangu.rebalance"),
             throttle=self._throttle,

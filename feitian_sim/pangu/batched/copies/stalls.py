@@ -7,7 +7,6 @@ at the rate of its slowest link, and clients are busy on each link at other time
 from __future__ import annotations
 
 import math
-from typing import TypeVar
 
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
@@ -21,8 +20,6 @@ _MIN_SHARE = 1e-9
 MAX_SHARE = 0.99
 #: The master's command, the target's request to its source, and their replies each cross two NICs.
 _NIC_CROSSINGS = 8
-
-_Ratio = TypeVar("_Ratio", float, Floats)
 
 
 def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
@@ -41,7 +38,7 @@ def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
 
 
 @inlined
-def compute_interrupted_ratio(per_piece: _Ratio, return_pieces: _Ratio, use: float) -> _Ratio:
+def compute_interrupted_ratio[Ratio: (float, Floats)](per_piece: Ratio, return_pieces: Ratio, use: float) -> Ratio:
     """Return the share of a transfer's pieces that follow a small access, and so need the head to return first.
 
     ``per_piece``: those accesses in the time of a piece. A run of pieces ends with the one in which an access arrives,

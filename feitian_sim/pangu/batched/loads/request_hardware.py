@@ -378,7 +378,7 @@ class RequestHardware:
         traffic.links["queues_messages"][list(self._contended)] = True
         slowest = capacity[self._network_links].min(initial=np.inf, where=capacity[self._network_links] > 0)
         is_short = traffic.settings.link_piece_bytes * SECOND / slowest < _NEGLIGIBLE * traffic.positioning_ns[:, 0].min()
-        traffic.settings.has_fast_calls = is_short and not traffic.settings.inline_bytes
+        traffic.settings.has_fast_calls = bool(is_short) and not traffic.settings.inline_bytes
 
     def note_copies(self) -> None:
         """Take over the running copies, and the streams of jobs."""

@@ -227,7 +227,9 @@ class BackfillScheduler(RepairScheduler, PlacementGroups):
         self._grown_groups.clear()
         is_leaving = ~self._view.accepting[self._map.server_of[steps["old_disk"]]]
         steps["lane"] = np.where(steps["old_disk"] < 0, _REPAIR, np.where(is_leaving, _DRAIN, _BALANCE))
-        chunks = np.array(list(map(self._get_chunk, steps["row"].tolist(), steps["piece"].tolist())), dtype=np.int64)
+        chunks = np.array(
+            list(map(self._get_chunk, steps["row"].tolist(), steps["piece"].tolist(), strict=True)), dtype=np.int64
+        )
         self._repair_steps = Counter(chunks[steps["lane"] == _REPAIR].tolist())
         self._move_steps = Counter(chunks[steps["lane"] != _REPAIR].tolist())
         self.balancing_count = int(np.count_nonzero(steps["lane"] == _BALANCE))

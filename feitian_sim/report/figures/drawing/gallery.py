@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain
 from pathlib import Path
-from typing import TypeVar
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.kernel import ScenarioError
@@ -14,8 +13,6 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
 from feitian_sim.report.figures.drawing.style import COLUMN_IN, DRAWN
 from feitian_sim.report.figures.run import FIGURES, SUBJECTS
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
@@ -55,8 +52,8 @@ def list_figure_names(answer: Answer) -> list[str]:
     return list(dict.fromkeys(["job-gantt", *names] if answer.has_only_jobs else names))
 
 
-def draw_at_fixed_width(
-    figures: Mapping[str, Callable[[_T], Drawing | Omitted]], document: _T, width_in: float | None
+def draw_at_fixed_width[T](
+    figures: Mapping[str, Callable[[T], Drawing | Omitted]], document: T, width_in: float | None
 ) -> Gallery:
     """Draw every figure of a document that has data. Raises ScenarioError if a width is requested."""
     if width_in is not None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import wraps
-from typing import Literal, TypeVar
+from typing import Literal
 
 import numpy as np
 from matplotlib.lines import Line2D
@@ -44,7 +44,6 @@ from feitian_sim.report.figures.drawing.units import (
     share_scale,
 )
 
-Curve = TypeVar("Curve")
 Figure = Callable[[Variants, Layout], Drawing | Omitted]
 
 _MARKERS = 6
@@ -70,7 +69,9 @@ def with_few_variants(draw: Figure) -> Figure:
     return draw_unless_too_many
 
 
-def _collect(variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]) -> dict[str, dict[Point, list[Curve]]]:
+def _collect[Curve](
+    variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]
+) -> dict[str, dict[Point, list[Curve]]]:
     """Return the curves that ``read`` finds in each run, by their name and variant."""
     curves: dict[str, dict[Point, list[Curve]]] = {}
     for point in variants.shown:
@@ -80,7 +81,7 @@ def _collect(variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]
     return curves
 
 
-def _collect_loads(
+def _collect_loads[Curve](
     variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]
 ) -> dict[str, dict[Point, list[Curve]]]:
     """The same as :func:`_collect`, for the loads that have requests."""

@@ -40,7 +40,7 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     try:
         summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
         points, axes = summary["points"], summary["axes"]
-    except (OSError, ValueError, KeyError):
+    except OSError, ValueError, KeyError:
         raise EnvironmentFailure(f"{folder} is not the folder of a sweep") from None
     if not axes or any(axis not in SIZE_KEYS for axis in axes):
         return Omitted("the axes are not the size of the cluster")

@@ -74,7 +74,7 @@ class ControlServer(ElectedServer[Term]):
         self._elected_term = term
         self._parts.when_ready(lambda: term.owner.process(self._start(term)))
 
-    def _start(self, term: Term) -> Generator[Any, Any, None]:
+    def _start(self, term: Term) -> Generator[Any, Any]:
         parts, client = self._parts, self.client
         ecs = parts.ecs(self.process)
         for config in parts.applications:

@@ -122,7 +122,7 @@ class QueryClients:
         name, text = self._statements[number % len(self._statements)]
         self._sim.process(self._run(worker, name, text, ended))
 
-    def _run(self, worker: int, name: str, text: str, ended: Ended) -> Generator[Any, Any, None]:
+    def _run(self, worker: int, name: str, text: str, ended: Ended) -> Generator[Any, Any]:
         client = self._clients[worker % len(self._clients)]
         try:
             answer = yield from client.run(text, name=name, wants_rows=self._wants_rows)

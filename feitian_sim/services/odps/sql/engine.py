@@ -90,7 +90,7 @@ def _check_dates(rows: pa.Table) -> None:
                 pc.min_max(column).as_py()
             elif pa.types.is_nested(column.type):
                 column.to_pylist()
-        except (OverflowError, ValueError):
+        except OverflowError, ValueError:
             raise SqlError("a date is outside the years 1 to 9999", code=RUNTIME) from None
 
 

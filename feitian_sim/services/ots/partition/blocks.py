@@ -171,7 +171,7 @@ class BlockReader:
                 self._context.owner.process(self._load(each))
             fetches.append(waiting)
 
-    def _load(self, missing: Missing) -> Generator[Any, Any, None]:
+    def _load(self, missing: Missing) -> Generator[Any, Any]:
         file, first = missing.file, missing.first
         found: Blocks | None = {}
         try:

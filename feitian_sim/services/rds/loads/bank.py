@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Generator
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, cast
 
 from feitian_sim.kernel import ScenarioError, Steps
 from feitian_sim.services.rds.client import OpenTransaction
@@ -25,10 +25,8 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, LoadStopping, Returned
 from feitian_sim.workloads.readiness import watch_start
 
-Config = TypeVar("Config", bound=RdsHistoryLoad)
 
-
-class HistoryClients(ABC, Generic[Config]):
+class HistoryClients[Config: RdsHistoryLoad](ABC):
     """Base class of the loads whose clients each execute a fixed number of operations, one at a time."""
 
     def __init__(self, config: Config, name: str) -> None:

@@ -306,7 +306,7 @@ def tables_for(text: str, values: pa.Array) -> dict[str, pa.Table]:
     """The tables that a statement reads, each with the columns that it names, so that it gets past name resolution."""
     try:
         (tree,) = MaxCompute().parse(text)
-    except (SqlglotError, ValueError):
+    except SqlglotError, ValueError:
         return {}
     columns = dict.fromkeys([c.name.lower() for c in tree.find_all(exp.Column) if not c.is_star] or ["c"], values)
     return {".".join(part.name for part in table.parts).lower(): pa.table(columns) for table in tree.find_all(exp.Table)}

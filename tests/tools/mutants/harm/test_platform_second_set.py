@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -31,7 +31,6 @@ from tests.tools.mutants.table import BLIND
 
 pytestmark = pytest.mark.slow
 
-Seen = TypeVar("Seen")
 ONE_CORE = (1000, 2 * GIB, 0)
 MONITORED = """
 name: monitored
@@ -50,7 +49,7 @@ faults:
 """
 
 
-def without_and_with(bug: str, situation: Callable[[], Seen]) -> tuple[Seen, Seen]:
+def without_and_with[Seen](bug: str, situation: Callable[[], Seen]) -> tuple[Seen, Seen]:
     """What a client sees in a situation without the bug, and with it."""
     sound = situation()
     with planted(next(mutant for mutant in BLIND if mutant.id == bug)):
