@@ -149,7 +149,7 @@ def _exclude_from_search(app: Sphinx, _: nodes.document) -> None:
 
 
 def _add_mermaid(app: Sphinx, _name: str, _template: str, context: dict[str, Any], _page: nodes.document | None) -> None:
-    """Load Mermaid, which has 3.6 MB, only on the pages that have a diagram."""
+    """Load Mermaid, which has 2.7 MB, only on the pages that have a diagram."""
     if _DIAGRAM_TAG in context.get("body", ""):
         app.add_js_file("mermaid/mermaid.min.js", loading_method="defer")
 
