@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from abc import abstractmethod
+from annotationlib import Format
 from collections.abc import Callable
 from functools import partial
 from inspect import isgenerator, isgeneratorfunction, signature
@@ -135,7 +136,7 @@ class Controller(CustomLoad):
         ``feitian explain KIND`` lists the fields. Times that its table has in ``_s`` are here in ``_ns``.
         """
         self._check_support(kind)
-        if kind not in (kinds := sorted({getattr(each, "kind", "") for each in Fact.__subclasses__()})):
+        if kind not in (kinds := sorted({getattr(each, "kind", "") for each in Fact.__subclasses__()} - {""})):
             raise ScenarioError(f"this scenario has no facts of the kind {kind!r}{format_suggestion(kind, kinds)}")
         self._missing_facts.add(kind)
         self._context.sim.facts.subscribe(kind, lambda *_: self._missing_facts.discard(kind))
@@ -210,7 +211,7 @@ def _check_callback(callback: Callable[[Any], object]) -> None:
     if isgeneratorfunction(callback):
         raise PluginError("a callback cannot yield: pass `lambda fact: self.spawn(self.react(fact))`")
     try:
-        signature(callback).bind(None)
+        signature(callback, annotation_format=Format.STRING).bind(None)
     except TypeError:
         raise PluginError("the callback must be a function that takes one argument, the fact") from None
     except ValueError:

@@ -6,6 +6,7 @@ import ast
 import dis
 import inspect
 import re
+from annotationlib import Format, get_annotations
 from collections.abc import Iterator
 from functools import cache, cached_property, partialmethod
 from itertools import pairwise
@@ -91,7 +92,8 @@ def _find_mistakes(own: OwnClass) -> Iterator[Problem]:
     built_in = (base for base in plugin.__mro__ if base not in user_bases and issubclass(base, own.contract))
     base = next(built_in, own.contract)
     for owner in user_bases:
-        declared = [*vars(owner), *inspect.get_annotations(owner), *vars(owner).get("__private_attributes__", ())]
+        annotated = get_annotations(owner, format=Format.FORWARDREF)
+        declared = [*vars(owner), *annotated, *vars(owner).get("__private_attributes__", ())]
         for name in dict.fromkeys(declared):
             if mistake := _check_member(plugin, owner, base, name):
                 yield Problem(_locate(own, owner, name), f"{owner.__name__}.{name} {mistake}")
@@ -175,7 +177,7 @@ def _check_override(owner: type[Any], base: type[Any], name: str) -> str:
         return f"does not take the arguments of {base.__name__}.{name}: write `def {name}{expected}`"
     if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
         return "is async: write a plain def; simulated processes wait with yield"
-    result = str(inspect.get_annotations(getattr(base, name)).get("return", "Any"))
+    result = get_annotations(getattr(base, name), format=Format.STRING).get("return", "Any")
     may_yield = result.startswith(("Steps", "Generator", "Iterator", "Iterable", "Any"))
     if inspect.isgeneratorfunction(getattr(owner, name)) and not may_yield:
         return f"cannot yield: it is called once, takes no simulated time, and returns {result}"
@@ -184,7 +186,8 @@ def _check_override(owner: type[Any], base: type[Any], name: str) -> str:
 
 def _read_signature(owner: type[Any], name: str) -> inspect.Signature:
     """Return the signature of a method with the object as its first parameter, also for a static or class method."""
-    signature = inspect.signature(getattr(owner, name), follow_wrapped=hasattr(getattr(owner, name), "is_guarded"))
+    method = getattr(owner, name)
+    signature = inspect.signature(method, follow_wrapped=hasattr(method, "is_guarded"), annotation_format=Format.STRING)
     if not isinstance(inspect.getattr_static(owner, name), staticmethod | classmethod):
         return signature
     receiver = inspect.Parameter("_", inspect.Parameter.POSITIONAL_ONLY)

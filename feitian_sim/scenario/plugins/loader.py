@@ -15,6 +15,7 @@ import copy
 import re
 import sys
 import traceback
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
@@ -22,7 +23,6 @@ from dataclasses import dataclass, field, fields, is_dataclass, replace
 from hashlib import sha256
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import module_from_spec
-from inspect import get_annotations
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, get_type_hints
@@ -219,7 +219,7 @@ def create_instance(own: OwnClass, options: dict[str, Any], position: Position) 
 
 
 def _configure(component: type[Component], options: dict[str, Any]) -> type[Component]:
-    hints = get_type_hints(component, include_extras=True)
+    hints = get_type_hints(component, include_extras=True, format=Format.FORWARDREF)
     declared: dict[str, Any] = {name: (hints[name], getattr(component, name, ...)) for name in list_fields(component)}
     model = create_model(component.__name__, __config__=ConfigDict(extra="forbid", validate_default=True), **declared)
     return type(component.__name__, (component,), dict(model.model_validate(options)))
@@ -228,8 +228,10 @@ def _configure(component: type[Component], options: dict[str, Any]) -> type[Comp
 def list_fields(made: type[Any]) -> tuple[str, ...]:
     """The fields of a dataclass or model, or the options of a component; empty for any other class."""
     if issubclass(made, Component):
-        hints = {name: hint for base in reversed(made.__mro__) for name, hint in get_annotations(base).items()}
-        return tuple(name for name, hint in hints.items() if not name.startswith("_") and "ClassVar" not in str(hint))
+        hints: dict[str, str] = {}
+        for base in reversed(made.__mro__):
+            hints |= get_annotations(base, format=Format.STRING)
+        return tuple(name for name, hint in hints.items() if not name.startswith("_") and "ClassVar" not in hint)
     if issubclass(made, BaseModel):
         return tuple(info.alias or name for name, info in made.model_fields.items())
     return tuple(info.name for info in fields(made) if info.init) if is_dataclass(made) else ()

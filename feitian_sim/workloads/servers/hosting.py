@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from annotationlib import Format
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from inspect import getmembers_static, isgenerator, signature
@@ -154,7 +155,7 @@ def _find_handlers(server_class: type[Server]) -> dict[type, str]:
             if message_class in handlers:
                 raise PluginError(f"{subject} handles {message_class.__name__}, as {handlers[message_class]} does")
             try:
-                signature(member).bind("self", "message")
+                signature(member, annotation_format=Format.STRING).bind("self", "message")
             except TypeError:
                 raise PluginError(f"{subject} must take one message: write `def {name}(self, message)`") from None
             handlers[message_class] = name
