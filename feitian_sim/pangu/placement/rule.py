@@ -66,9 +66,8 @@ class SpreadRule:
         many pieces of that size fit into the free space of each server that accepts them.
         """
         if size_bytes is not None:
-            return view.usable() * ((view.capacity_bytes - view.used_bytes) // max(size_bytes, 1))
-        has_disks = (view.capacity_bytes > 0).astype(np.int64)
-        return has_disks * view.disks if self.machine > 1 else has_disks
+            return np.where(view.usable(), (view.capacity_bytes - view.used_bytes) // max(size_bytes, 1), 0)
+        return (view.capacity_bytes > 0) * (view.disks if self.machine > 1 else np.ones_like(view.disks))
 
     def holds(self, view: ClusterView, rows: npt.ArrayLike) -> Mask:
         """Return whether each row of servers, int[n, pieces], keeps the rule: bool[n]."""
