@@ -295,6 +295,34 @@ class MeanLoad:
                 other_loads += rates_per_ns * demand.size_bytes * self._byte_ns
         return self._seek_ns * (1.0 - compute_queued_seek_ratios(self._seek_ratios_by_depth, seek_loads, other_loads))
 
+    def _estimate_return_ratios(self, divided: Sequence[tuple[Demand, Floats]], queue_ratios: Floats) -> Floats:
+        """Return the share of each disk's time in which its head returns to a flow of clients after a small access.
+
+        The flows share the time that the queue leaves with a copy, as in :func:`..copies.stalls._estimate_bursts`. The
+        flow of a write stays on each of its disks for as long as any of them holds it up.
+        """
+        small_per_ns = np.zeros(len(self.heads))
+        flow_loads = np.zeros(len(self.heads))
+        copy_weight = 0.0
+        for demand, disk_shares in divided:
+            rates_per_ns = demand.rate / SECOND * disk_shares
+            # The clients of a closed load make up for this time with fewer requests.
+            if demand.is_open:
+                small_per_ns += rates_per_ns * demand.small
+            if not demand.is_small:
+                disk_count = 1 if demand.is_read else self._cell.table.scheme.width
+                flow_loads += rates_per_ns * demand.size_bytes * self._byte_ns * disk_count
+                copy_weight = max(copy_weight, self._copy_weight * self._network.weights["background"] / demand.weight)
+        left_ratios = np.maximum(1.0 - queue_ratios, 1.0 - MAX_SHARE)
+        flow_loads = np.minimum(flow_loads / left_ratios, 1.0)
+        # The probability of at least one flow, from their mean number n = (1 + weight) load / (1 - load), as n / (1 + n).
+        has_flows = (1.0 + copy_weight) * flow_loads / (1.0 + copy_weight * flow_loads)
+        return_pieces = self._return_pieces[self.heads]
+        per_piece = small_per_ns * self._piece_ns[self.heads]
+        returns = compute_interrupted_ratio(per_piece, return_pieces, use=1.0) * return_pieces
+        return_ratios: Floats = has_flows * left_ratios * returns / (1.0 + returns)
+        return return_ratios
+
     def _spread_by_data(self, senders: Numbers | None = None) -> Floats:
         """Return the work of the loads in a nanosecond, [WORK_ROWS, links]."""
         view = self._cell.view
@@ -330,6 +358,8 @@ class MeanLoad:
                 uplinks = copies.rack_links[..., direction]
                 by_rack = np.bincount(view.rack, by_server, len(uplinks))
                 bytes_per_s[uplinks] += by_rack[:, np.newaxis] / uplinks.shape[1]
+        if self._network.sharing:
+            on_disks[[BUSY_NS, QUEUE_NS]] += self._estimate_return_ratios(divided, on_disks[QUEUE_NS])
         np.divide(bytes_per_s, capacity, out=work[BUSY_NS], where=capacity > 0)
         for links in (self.heads, self._writes):
             work[:, links] = on_disks

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import SECOND, Simulation, SizeDistribution, Stream, portable_math
-from feitian_sim.pangu.batched.arrays import Ints
+from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.loads.expiry import Expiry
 from feitian_sim.pangu.batched.requests import state
 from feitian_sim.pangu.config.cell import PanguConfig
@@ -289,6 +289,22 @@ class OpenLoad(RequestSource):
         self.left -= self._store_skipped(from_ns, gap_ns, self.left)
 
 
+def _count_crossed_borders(range_bytes: Floats, file_bytes: Floats, chunk_bytes: int) -> Floats:
+    """Return the mean number of borders between chunks that a range crosses, at a uniformly drawn offset in its file."""
+    borders = np.ceil(file_bytes / chunk_bytes) - 1
+    last_offsets = np.maximum(file_bytes - range_bytes, 1.0)
+
+    def integrate_chunk_number(offsets: Floats) -> Floats:
+        numbers = np.floor(offsets / chunk_bytes)
+        integrals: Floats = numbers * (offsets - (numbers + 1) * chunk_bytes / 2)
+        return integrals
+
+    # The mean number of the chunk in which the range ends, minus that of the chunk in which it starts.
+    ends = integrate_chunk_number(range_bytes + last_offsets) - integrate_chunk_number(range_bytes)
+    crossed: Floats = np.clip((ends - integrate_chunk_number(last_offsets)) / last_offsets, 0.0, borders)
+    return crossed
+
+
 def estimate_disk_work(
     config: ReadLoad | WriteLoad, file_size: SizeDistribution | None, pangu: PanguConfig, quantum: int
 ) -> tuple[float, float, float]:
@@ -312,9 +328,15 @@ def estimate_disk_work(
             # Or of units, but the units of one piece are read together.
             units = np.minimum(1 + sizes / pangu.stripe_unit_bytes, k * (1 + sizes / step_bytes))
             parts = np.clip(units, parts, chunks)
+    small_parts = parts * (sizes / parts <= quantum)
+    if isinstance(config, ReadLoad) and config.read_size is not None and k == 1:
+        borders = _count_crossed_borders(sizes, files, step_bytes)
+        parts = np.maximum(parts, 1 + borders)
+        # A border cuts a range at a uniformly distributed place, so the part on either side of it may be small.
+        cut_parts = np.minimum(parts, 2 * borders * quantum / sizes) * (sizes < files)
+        small_parts = np.where(np.minimum(sizes, step_bytes) <= quantum, parts, cut_parts)
     count, small, size_bytes = (
-        portable_math.sum_sequentially(values.tolist()) / len(sizes)
-        for values in (parts, parts * (sizes / parts <= quantum), sizes)
+        portable_math.sum_sequentially(values.tolist()) / len(sizes) for values in (parts, small_parts, sizes)
     )
     if isinstance(config, ReadLoad):
         return count, small, size_bytes
