@@ -10,7 +10,7 @@ from functools import cached_property
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
-from feitian_sim.scenario.plugins.user_code import is_user_module, list_user_bases
+from feitian_sim.scenario.plugins.user_code import is_user_module, is_written_function, list_user_bases
 
 _UNSET = object()
 
@@ -164,7 +164,7 @@ def _list_attributes(holder: object) -> dict[str, Any]:
     return {
         name: value
         for name, value in vars(holder).items()
-        if isinstance(value, FunctionType) or not name.startswith(("__", "_abc_"))
+        if is_written_function(value) or not name.startswith(("__", "_abc_"))
     }
 
 

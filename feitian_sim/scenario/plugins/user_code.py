@@ -34,9 +34,14 @@ def list_user_bases(plugin: type[Any]) -> list[type[Any]]:
     ]
 
 
+def is_written_function(value: object) -> bool:
+    """Return whether a value is a function, other than the one that Python generates to evaluate annotations."""
+    return isinstance(value, FunctionType) and value.__name__ != "__annotate__"
+
+
 def list_methods(owner: type[Any]) -> Iterator[FunctionType]:
     """Yield the methods that are written in a class, undecorated, and without those that a decorator generates."""
     for member in vars(owner).values():
-        method = unwrap(member) if isinstance(member, FunctionType) else None
+        method = unwrap(member) if is_written_function(member) else None
         if isinstance(method, FunctionType) and method.__code__.co_qualname.startswith(owner.__qualname__):
             yield method

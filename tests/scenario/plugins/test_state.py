@@ -109,6 +109,8 @@ def helper(scenario: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
 def test_each_run_of_a_study_equals_that_run_alone(origin: str, scenario: Path, helper: Any) -> None:
     session: dict[str, Any] = {"__name__": "notebook"}
     exec(compile(PLANNER, "<cell>", "exec", dont_inherit=True), session)
+    # Python stores the annotations in the class when they are first read.
+    assert list(session["WaitOnce"].__annotations__) == ["option"]
     members = dict(vars(session["WaitOnce"]))
     planner = {"kind": "once.py:WaitOnce" if origin == "file" else session["WaitOnce"], "option": {"seen": []}}
     results = feitian_sim.run(scenario, overrides={"components.repair_planner": planner}, output=scenario.parent)
