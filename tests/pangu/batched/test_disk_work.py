@@ -10,8 +10,9 @@ import pytest
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.observed import observe
 from feitian_sim.experiments.studies.incidents import AT_RISK
+from feitian_sim.pangu.batched.loads.mean_load import QUEUE_NS, MeanLoad
 from feitian_sim.pangu.batched.loads.request_loads import estimate_disk_work
-from feitian_sim.scenario import load, load_text
+from feitian_sim.scenario import build, load, load_text
 
 _QUANTUM = 13
 _READS = """
@@ -72,3 +73,34 @@ def test_the_repair_beside_the_predicted_load_takes_as_long_as_beside_all_reques
     predicted = Design(loaded).losses.lose("machine", "r1/m0").loss
     run = observe(loaded, 0, ["faults=[{kind: machine-loss, at: 3s, target: {machine: r1/m0}}]"])
     assert predicted.at_risk_s == pytest.approx(run.record.metrics[AT_RISK], rel=0.1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("settings", "workload"),
+    [
+        ([], "{kind: write, file_size: 2MB, arrival: {kind: poisson, rate: 25/s}}"),
+        (
+            ["pangu.redundancy=rs-4-2", "pangu.coding.on_write=true"],
+            "{kind: write, file_size: 8MB, arrival: {kind: poisson, rate: 12/s}}",
+        ),
+    ],
+    ids=["one pipeline", "a flow for each shard"],
+)
+def test_writes_occupy_the_queues_of_disks_during_a_repair_as_predicted(
+    settings: list[str], workload: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    measured_ns = []
+    predicted_ns = []
+    observe_window = MeanLoad.observe
+
+    def record(mean: MeanLoad, span_ns, requests, work, flows) -> None:
+        if mean._cell.scheduler.open_count:
+            measured_ns.append(work[QUEUE_NS, mean.heads].sum())
+            predicted_ns.append(span_ns * mean._expected_work[QUEUE_NS, mean.heads].sum())
+        observe_window(mean, span_ns, requests, work, flows)
+
+    monkeypatch.setattr(MeanLoad, "observe", record)
+    fault = "faults=[{kind: machine-loss, at: 3s, target: {machine: r1/m0}}]"
+    build(load_text(_REPAIR, overrides=[*settings, f"load=[{workload}]", fault, "duration=150s"], lint=False)).run()
+    assert sum(predicted_ns) == pytest.approx(sum(measured_ns), rel=0.08)

@@ -299,8 +299,10 @@ class MeanLoad:
         """Return the share of each disk's time in which its head returns to a flow of clients after a small access.
 
         The flows share the time that the queue leaves with a copy, as in :func:`..copies.stalls._estimate_bursts`. The
-        flow of a write stays on each of its disks for as long as any of them holds it up.
+        pipeline of a replicated write is one flow, which the queues and the other flows of all its disks hold up.
         """
+        scheme = self._cell.table.scheme
+        left_ratios = np.maximum(1.0 - queue_ratios, 1.0 - MAX_SHARE)
         small_per_ns = np.zeros(len(self.heads))
         flow_loads = np.zeros(len(self.heads))
         copy_weight = 0.0
@@ -310,11 +312,11 @@ class MeanLoad:
             if demand.is_open:
                 small_per_ns += rates_per_ns * demand.small
             if not demand.is_small:
-                disk_count = 1 if demand.is_read else self._cell.table.scheme.width
-                flow_loads += rates_per_ns * demand.size_bytes * self._byte_ns * disk_count
+                disk_count = 1 if demand.is_read or scheme.is_code else scheme.width
+                moving_ratios = math.prod([left_ratios] * disk_count)
+                flow_loads += rates_per_ns * demand.size_bytes * self._byte_ns * disk_count / moving_ratios
                 copy_weight = max(copy_weight, self._copy_weight * self._network.weights["background"] / demand.weight)
-        left_ratios = np.maximum(1.0 - queue_ratios, 1.0 - MAX_SHARE)
-        flow_loads = np.minimum(flow_loads / left_ratios, 1.0)
+        flow_loads = np.minimum(flow_loads, 1.0)
         # The probability of at least one flow, from their mean number n = (1 + weight) load / (1 - load), as n / (1 + n).
         has_flows = (1.0 + copy_weight) * flow_loads / (1.0 + copy_weight * flow_loads)
         return_pieces = self._return_pieces[self.heads]
