@@ -66,7 +66,8 @@ def test_variants_of_one_colour_differ_as_lines_and_as_points(variants: list[dic
 
 def test_no_figure_of_a_study_colours_variants_by_their_position():
     paths = [path for path in (REPOSITORY / "feitian_sim/report").rglob("*.py") if path.parent.name != "run"]
-    # A constant index gives all variants the same colour.
-    by_position = re.compile(r"VARIANTS\[(?!\d+\])|CYCLE\[(number|index)")
-    assert any(path.name == "sweep.py" for path in paths)
-    assert [path for path in paths if by_position.search(path.read_text(encoding="utf-8"))] == []
+    by_position = re.compile(r"VARIANTS\[|CYCLE\[(number|index)")
+    style = REPOSITORY / "feitian_sim/report/figures/drawing/style.py"
+    lines = [line.strip() for path in paths if path != style for line in path.read_text(encoding="utf-8").splitlines()]
+    # This line gives all bars the same colour.
+    assert list(filter(by_position.search, lines)) == ["colours = dict.fromkeys(points, VARIANTS[0].colour)"]

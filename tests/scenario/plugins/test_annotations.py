@@ -22,21 +22,25 @@ if TYPE_CHECKING:
 """
 
 
-def _check_plugin_is_called(folder: Path, code: str, sections: str) -> None:
-    marker = folder / "called"
-    (folder / "own.py").write_text(f"{IMPORTS}\ndef mark():\n    open({str(marker)!r}, 'w').close()\n{code}")
+def _run_plugin(folder: Path, code: str, sections: str) -> list[str]:
+    """Run a scenario with the plug-in, and return the values that the plug-in has passed to ``mark``."""
+    marks = folder / "marks"
+    marks.touch()
+    mark = f"def mark(value):\n    with open({str(marks)!r}, 'a') as file:\n        print(value, file=file)\n"
+    (folder / "own.py").write_text(IMPORTS + mark + code)
     build(load_text(CLUSTER + sections, folder)).run()
-    assert marker.exists()
+    return marks.read_text().splitlines()
 
 
 def test_a_policy_annotates_its_methods(tmp_path: Path) -> None:
     code = """
 class Own(Majority):
     def is_phase2_quorum(self, *arguments: Unloaded) -> Unloaded:
-        mark()
+        mark(super().is_phase2_quorum(*arguments))
         return super().is_phase2_quorum(*arguments)
 """
-    _check_plugin_is_called(tmp_path, code, "nuwa: {log: {quorums: 'own.py:Own'}}")
+    marks = _run_plugin(tmp_path, code, "nuwa: {log: {quorums: 'own.py:Own'}}")
+    assert "True" in marks
 
 
 def test_a_server_annotates_its_handlers_and_its_state(tmp_path: Path) -> None:
@@ -50,7 +54,7 @@ class Echo(Server):
 
     @handles(Ping)
     def answer(self, message: Unloaded) -> Unloaded:
-        mark()
+        mark(type(message).__name__)
         return message
 
 class Own(CustomLoad):
@@ -61,7 +65,8 @@ class Own(CustomLoad):
     def request(self, number: Unloaded):
         yield self._caller.call(self._server, Ping())
 """
-    _check_plugin_is_called(tmp_path, code, "load: [{kind: 'own.py:Own', clients: 1, limit: 1}]")
+    marks = _run_plugin(tmp_path, code, "load: [{kind: 'own.py:Own', clients: 1, limit: 1}]")
+    assert marks == ["Ping"]
 
 
 def test_a_controller_annotates_its_callbacks(tmp_path: Path) -> None:
@@ -72,10 +77,11 @@ class Own(Controller):
         yield from ()
 
     def react(self, fact: Unloaded):
-        mark()
+        mark(fact.kind)
 """
     faults = "faults: [{kind: machine-loss, at: 1s, target: {machine: r2/m0}}]"
-    _check_plugin_is_called(tmp_path, code, f"load: [{{kind: 'own.py:Own'}}]\n{faults}")
+    marks = _run_plugin(tmp_path, code, f"load: [{{kind: 'own.py:Own'}}]\n{faults}")
+    assert marks == ["faults.started"]
 
 
 def test_a_component_annotates_its_state(tmp_path: Path) -> None:
@@ -87,6 +93,7 @@ class Own(RepairPlanner):
     _last: Unloaded
 
     def setup(self):
-        mark()
+        mark(self.limit)
 """
-    _check_plugin_is_called(tmp_path, code, "pangu: {}\ncomponents: {repair_planner: {kind: 'own.py:Own', limit: 4}}")
+    marks = _run_plugin(tmp_path, code, "pangu: {}\ncomponents: {repair_planner: {kind: 'own.py:Own', limit: 4}}")
+    assert set(marks) == {"4"}
