@@ -236,6 +236,8 @@ class RequestHardware:
         self._busy_ns = np.zeros(len(links.capacity))
         self._bytes = np.zeros(len(links.capacity), dtype=np.int64)
         self._disk_bytes = np.zeros(2, dtype=np.int64)
+        # By link: the total of ``Disk.return_ns``, which counts towards the utilisation, but is no load of the clients.
+        self._return_ns = np.zeros(len(links.capacity))
         self.backlogs = Backlogs(len(links.capacity), lane_count=len(cell.scheduler.copies.lanes))
         # The work of requests and copies that each link has served up to ``_served_until_ns``.
         self._served_ns = np.zeros(len(links.capacity))
@@ -458,6 +460,8 @@ class RequestHardware:
         busy_ns += work[QUEUE_NS]
         self.mean.observe(span_ns, requests, work, flows)
         self._busy_ns += weight * busy_ns
+        self._return_ns[disks["read_link"]] += weight * disks["return_ns"]
+        disks["return_ns"] = 0
         self._capacity_check.add_requests(busy_ns, service_ns=self._service_ns, weight=weight)
         is_copying = self._cell.scheduler.copies.lanes["active"] > 0
         self.backlogs.add_window(
@@ -491,7 +495,7 @@ class RequestHardware:
         An access is charged when it starts, so the rest is served later. :class:`CapacityCheck` limits that rest.
         """
         now_ns = self._datacenter.sim.now
-        work_ns = self._busy_ns + self._cell.scheduler.measure_busy_ns()
+        work_ns = self._busy_ns + self._return_ns + self._cell.scheduler.measure_busy_ns()
         if self._cell.jobs is not None:
             work_ns += self._cell.jobs.streams.busy_ns
         self._served_ns = np.minimum(work_ns, self._served_ns + (now_ns - self._served_until_ns))
@@ -499,8 +503,8 @@ class RequestHardware:
         self.on_served(self._measure_used_s())
 
     def _measure_used_s(self) -> Floats:
-        """Return the seconds of each link's capacity that requests have used."""
-        used_s: Floats = self._busy_ns / SECOND
+        """Return the seconds of each link's capacity that requests have used, with the head's returns after them."""
+        used_s: Floats = (self._busy_ns + self._return_ns) / SECOND
         disk_links = self._cell.scheduler.copies.disk_links
         ssds = np.flatnonzero(self._disk_costs.spare_ns)
         used_s[disk_links[ssds, :HEAD]] -= self._disk_costs.spare_ns[ssds, np.newaxis] / SECOND

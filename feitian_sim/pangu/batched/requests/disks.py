@@ -184,8 +184,10 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
         wait_ns = serve_small_request(
             traffic, link, piece_bytes, bulk_ns, start_ns=now_ns, service_ns=work_ns, resume_ns=resume_ns, weight=weight
         )
-        # Copies pay for their own positioning.
-        work_ns += turns.resumed_ns if link.flows else 0
+        if link.flows:
+            work_ns += turns.resumed_ns
+        else:
+            disk.return_ns += turns.resumed_ns
     disk.work_ns += work_ns
     disk.write_work_ns += work_ns if access.link != disk.read_link else 0
     disk.work_start_ns = now_ns + wait_ns

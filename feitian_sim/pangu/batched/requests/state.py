@@ -375,6 +375,9 @@ class Disk(Record):
     bulk_accesses: int
     #: The part of ``work_ns`` that was for writes and syncs on a solid-state disk.
     write_work_ns: int
+    #: In this window: the time in which the head has returned to copies and jobs after small accesses. It is not part of
+    #: ``work_ns``, since the speed of copies already allows for it.
+    return_ns: int
     #: Since monitoring last collected them: the accesses that were served, and the sum of their times with waiting.
     served: int
     latency_ns: int
