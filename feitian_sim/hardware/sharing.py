@@ -20,7 +20,7 @@ transfer is served in pieces, which are not preempted. The rule is a deficit rou
 The pieces are computed, never simulated: a bulk transfer stays one flow (:mod:`.flows.engine`). Its rate determines the
 interval between its pieces. Bulk transfers stall for the time that small requests take. If they do not saturate a disk or
 link, its idle time is used up first. The stalls of a transfer on several disks add up, but leave it the rate that its
-class is guaranteed on the worst of them (:class:`StallBudget`).
+class is guaranteed on the worst of them, and the rate of using one disk after the other (:class:`StallBudget`).
 
 Approximations: while a transfer stalls, no other gets the capacity that it frees on other links. A change of rates moves
 the boundaries of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths
@@ -39,6 +39,8 @@ from feitian_sim.hardware.flows.arrays import NEVER
 from feitian_sim.hardware.turns import (
     FULL,
     NOT_LEFT_NS,
+    compute_pipeline_guarantee,
+    compute_stage_slowdown,
     compute_wait,
     grant_stall,
     limit_segment_bytes,
@@ -120,19 +122,31 @@ class StallBudget:
     It is a :class:`.turns.StallState`.
     """
 
-    __slots__ = ("_guaranteed", "stall_at_ns", "stall_buffer_ns", "stall_credit_ns", "stall_pending_ns")
+    __slots__ = (
+        "_guaranteed", "_requested_ns", "_start_ns", "stall_at_ns", "stall_buffer_ns", "stall_credit_ns",
+        "stall_pending_ns",
+    )  # fmt: skip
 
     def __init__(self, start_ns: int) -> None:
         # By link that has stalled the transfer: the share of its rate that the link guarantees.
         self._guaranteed: dict[int, float] = {}
+        # By the same links: the sum of their stalls before any was cut.
+        self._requested_ns: dict[int, int] = {}
+        self._start_ns = start_ns
         self.stall_at_ns = start_ns
         self.stall_credit_ns = self.stall_pending_ns = self.stall_buffer_ns = 0
 
     def grant(self, link: int, duration_ns: int, until_ns: int, guaranteed: float, buffer_ns: int) -> int:
         """Return how much applies of a stall of ``duration_ns`` on ``link`` that ends at ``until_ns``."""
-        by_link = self._guaranteed
-        by_link[link] = guaranteed
-        return grant_stall(self, duration_ns, until_ns, min(by_link.values()), buffer_ns, len(by_link) > 1)
+        self._guaranteed[link] = guaranteed
+        self._requested_ns[link] = self._requested_ns.get(link, 0) + duration_ns
+        has_several_links = len(self._guaranteed) > 1
+        if has_several_links:
+            slowdowns = 0.0
+            for requested_ns in self._requested_ns.values():
+                slowdowns += compute_stage_slowdown(requested_ns, until_ns - self._start_ns)
+            guaranteed = compute_pipeline_guarantee(min(self._guaranteed.values()), slowdowns)
+        return grant_stall(self, duration_ns, until_ns, guaranteed, buffer_ns, has_several_links)
 
 
 class SharedLink:

@@ -169,14 +169,32 @@ def rescale_turns(turns: TurnState, now_ns: int, ratio: float) -> None:
 
 
 @inlined
+def compute_stage_slowdown(stalled_ns: int, elapsed_ns: int) -> float:
+    """Return by which factor a disk alone would slow a transfer that it has stalled for this part of ``elapsed_ns``."""
+    return max(1, elapsed_ns) / max(1, elapsed_ns - stalled_ns)
+
+
+@inlined
+def compute_pipeline_guarantee(class_guarantee: float, stage_slowdowns: float) -> float:
+    """Return the share of its rate that a transfer keeps, however many disks stall it.
+
+    ``class_guarantee``: the lowest share that one of these disks guarantees to its class. Links in series guarantee the
+    lowest of their rates (Stiliadis and Varma, "Latency-rate servers", IEEE/ACM Trans. Netw. 1998).
+    ``stage_slowdowns``: the sum of :func:`compute_stage_slowdown` over these disks. A pipeline is no slower than its
+    stages in turn, which are each of these disks, and the rest of its path.
+    """
+    return max(class_guarantee, 1.0 / (1.0 + stage_slowdowns))
+
+
+@inlined
 def grant_stall(
     stalls: StallState, duration_ns: int, until_ns: int, guarantee: float, buffer_ns: int, has_several_links: bool
 ) -> int:
     """Return how much applies of a stall that ends at ``until_ns``; ``guarantee`` is the share of the rate to keep.
 
-    Links in series guarantee the lowest of their rates, counted from the start of the transfer (Stiliadis and Varma,
-    "Latency-rate servers", IEEE/ACM Trans. Netw. 1998). And in no interval does a transfer stall for longer than that
-    interval. Both hold to within its buffer. Stalls by a single link are never cut: that link keeps its own guarantee.
+    That share (:func:`compute_pipeline_guarantee`) counts from the start of the transfer. And in no interval does a
+    transfer stall for longer than that interval. Both hold to within its buffer. Stalls by a single link are never cut:
+    that link keeps its own guarantee.
     """
     buffer_ns = max(stalls.stall_buffer_ns, buffer_ns)
     stalls.stall_buffer_ns = buffer_ns

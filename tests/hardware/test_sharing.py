@@ -323,6 +323,46 @@ def test_a_transfer_between_two_busy_disks_gets_the_share_of_its_class(sim: Simu
     assert ended == [pytest.approx(21 * SECOND, rel=0.02)]
 
 
+def measure_transfer_beside_reads_s(*, busy_disk_count: int, classes: bool) -> float:
+    """Return the time of a background transfer between two disks, of which so many spend 55 % on random small reads."""
+    sim = Simulation(seed=1)
+    source, target = (machine.disks[0] for machine in datacenter(sim, classes=classes).machines[:2])
+    ended: list[int] = []
+    source.network.transfer(
+        source.machine,
+        target.machine,
+        300 * MB,
+        disks_read=source.read_links,
+        disks_write=target.write_links,
+        traffic_class="background",
+        on_done=lambda _: ended.append(sim.now),
+        on_fail=lambda _, reason: pytest.fail(reason),
+    )
+    owner = sim.owner("reader")
+    generator = np.random.default_rng(7)
+
+    def keep_reading(disk: Disk) -> None:
+        if not ended:
+            disk.read(0, owner, lambda: None)
+            sim.call_later(int(generator.exponential(READ_NS / 0.55)), keep_reading, disk)
+
+    for disk in (source, target)[:busy_disk_count]:
+        keep_reading(disk)
+    sim.run(until=300 * SECOND)
+    return ended[0] / SECOND
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("classes", [True, False])
+def test_a_transfer_between_two_busy_disks_is_no_slower_than_reading_and_then_writing(classes: bool) -> None:
+    """Each disk alone stalls the transfer for two thirds of the time, so the sum of these stalls would stop it."""
+    idle_s, one_busy_s, both_busy_s = (
+        measure_transfer_beside_reads_s(busy_disk_count=count, classes=classes) for count in range(3)
+    )
+    in_turn_s = one_busy_s + idle_s + one_busy_s
+    assert one_busy_s < both_busy_s < 1.05 * in_turn_s
+
+
 @pytest.mark.parametrize(("readers", "pause_ms"), [(1, 0), (3, 17), (3, 45)])
 def test_requests_and_short_transfers_together_fit_an_ssd(sim: Simulation, readers: int, pause_ms: int) -> None:
     disk = datacenter(sim, HEADLESS.model_copy(update={"seek": 10 * MICROSECOND})).disk("r0/m0/d0")

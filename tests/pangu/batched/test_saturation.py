@@ -8,7 +8,9 @@ from unittest.mock import patch
 
 import pytest
 
+from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.kernel.measures.shortfall import Refined
+from feitian_sim.pangu.facts.moves import CopyUsage
 from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.recovery import backfill
 from feitian_sim.scenario import load
@@ -89,6 +91,49 @@ def test_backfills_beside_writes_take_as_long_as_in_ceph(model: str):
 def test_repair_on_loaded_disks_takes_as_long_in_both_models():
     explicit_s = run("repair-on-loaded-disks", "pangu.model=explicit").metrics[REPAIR_S]
     assert run("repair-on-loaded-disks").metrics[REPAIR_S] == pytest.approx(explicit_s, rel=0.12)
+
+
+@cache
+def run_repair_beside_small_reads(model: str, reads_per_s: int) -> Run:
+    """Run the first minute of a repair between four hard disks. 160 reads a second take half of each disk."""
+    return run(
+        "repair-on-loaded-disks",
+        f"pangu.model={model}",
+        "duration=72s",
+        "cluster.racks=5",
+        "pangu.dataset.bytes=24GiB",
+        "pangu.repair={rate: 50MB/s, per_server: 1}",
+        f"load=[{{kind: read, read_size: 64KiB, start: 10s, arrival: {{kind: poisson, rate: {reads_per_s}/s}}}}]",
+        "faults[0].target.rack=r4",
+    )
+
+
+@pytest.mark.parametrize("reads_per_s", [40, 160])
+def test_disks_are_as_busy_in_both_models_during_a_repair_beside_small_reads(reads_per_s: int):
+    """The head returns to a copy after each read that interrupts it. At these loads, the repairs are equally fast."""
+    explicit_ratio, batched_ratio = (
+        select_rows(
+            run_repair_beside_small_reads(model, reads_per_s).result.tables.columns(CopyUsage.kind), resource_type="disk"
+        )["mean_ratio"]
+        for model in ("explicit", "batched")
+    )
+    assert batched_ratio == pytest.approx(explicit_ratio, rel=0.06)
+
+
+def test_small_reads_that_take_half_of_each_disk_slow_a_repair_as_much_in_both_models():
+    explicit_rate, batched_rate = (
+        run_repair_beside_small_reads(model, 160).metrics["pangu.repair_bytes_per_s"] for model in ("explicit", "batched")
+    )
+    assert batched_rate == pytest.approx(explicit_rate, rel=0.15)
+
+
+def test_small_reads_stall_a_pipeline_of_background_writes_as_much_in_both_models():
+    reads = "{kind: read, read_size: 64KiB, arrival: {kind: poisson, rate: 100/s}}"
+    writes = "{kind: write, file_size: 64MiB, clients: 1, class: background}"
+    settings = "duration=40s", "cluster.racks=3", "pangu.dataset.bytes=1GiB", f"load=[{reads}, {writes}]", "faults=[]"
+    metric = "pangu.write_latency_s.mean"
+    explicit_s = run("repair-on-loaded-disks", *settings, "pangu.model=explicit").metrics[metric]
+    assert run("repair-on-loaded-disks", *settings).metrics[metric] == pytest.approx(explicit_s, rel=0.1)
 
 
 def test_small_writes_wait_as_long_for_copies_that_fill_their_disks():

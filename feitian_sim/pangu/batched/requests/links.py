@@ -390,6 +390,7 @@ def start_flow(traffic: Traffic, leg: Leg) -> None:
         hop.previous = -1
         hop.following = link.first_hop
         hop.used_ns = 0
+        hop.requested_ns = 0
         if link.flows:
             traffic.hops[link.first_hop].previous = row
         link.first_hop = row

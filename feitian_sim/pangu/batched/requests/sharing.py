@@ -8,7 +8,14 @@ from __future__ import annotations
 
 from feitian_sim.hardware.sharing import BURST_BYTES, SPARE_PIECES
 from feitian_sim.hardware.turns import FULL as SATURATED
-from feitian_sim.hardware.turns import NOT_LEFT_NS, grant_stall, read_bulk_clock_ns, take_turn
+from feitian_sim.hardware.turns import (
+    NOT_LEFT_NS,
+    compute_pipeline_guarantee,
+    compute_stage_slowdown,
+    grant_stall,
+    read_bulk_clock_ns,
+    take_turn,
+)
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import (
     CROWD,
@@ -25,6 +32,7 @@ from feitian_sim.pangu.batched.requests.state import (
     ONLINE,
     SEVERAL_LINKS,
     UNLIMITED,
+    Hop,
     Leg,
     Link,
     Traffic,
@@ -77,18 +85,34 @@ def _survey_bulk(traffic: Traffic, link: Link) -> tuple[float, int]:
 
 
 @inlined
-def _limit_stall(leg: Leg, link: int, stall_ns: int, until_ns: int, guarantee: float, buffer_ns: int) -> int:
+def _sum_stage_slowdowns(traffic: Traffic, leg: Leg, until_ns: int) -> float:
+    """Return the sum of the slowdowns by each disk that has stalled a flow."""
+    first = get_first_hop(traffic, leg)
+    slowdowns = 0.0
+    for row in range(first, first + leg.hop_count):
+        requested_ns = traffic.hops[row].requested_ns
+        if requested_ns:
+            slowdowns += compute_stage_slowdown(requested_ns, until_ns - leg.ready_ns)
+    return slowdowns
+
+
+@inlined
+def _limit_stall(traffic: Traffic, hop: Hop, stall_ns: int, until_ns: int, guarantee: float, buffer_ns: int) -> int:
     """Note that the link of a disk stalls a flow, and return how much of that stall applies."""
+    leg = traffic.legs[hop.leg]
+    hop.requested_ns += stall_ns
     if leg.stalled_by == NO_LINK:
-        leg.stalled_by = link
+        leg.stalled_by = hop.link
         leg.stall_at_ns = leg.ready_ns
         leg.stall_credit_ns = 0
         leg.stall_pending_ns = 0
         leg.stall_buffer_ns = 0
-    if leg.stalled_by != link:
+    if leg.stalled_by == hop.link:
+        leg.stall_guarantee = guarantee
+    else:
         leg.stalled_by = SEVERAL_LINKS
-        guarantee = min(guarantee, leg.stall_guarantee)
-    leg.stall_guarantee = guarantee
+        leg.stall_guarantee = min(guarantee, leg.stall_guarantee)
+        guarantee = compute_pipeline_guarantee(leg.stall_guarantee, _sum_stage_slowdowns(traffic, leg, until_ns))
     return grant_stall(leg, stall_ns, until_ns, guarantee, buffer_ns, has_several_links=leg.stalled_by == SEVERAL_LINKS)
 
 
@@ -110,7 +134,7 @@ def _stall_flows(traffic: Traffic, link: Link, use: float, guarantee: float, pie
             hop.used_ns = max(hop.used_ns + stall_ns, leg.stalled_ns - int(BURST_BYTES / link.capacity))
             stall_ns = max(0, hop.used_ns - leg.stalled_ns)
         else:
-            stall_ns = _limit_stall(leg, link.number, stall_ns, turns.until_ns, guarantee, SPARE_PIECES * piece_ns)
+            stall_ns = _limit_stall(traffic, hop, stall_ns, turns.until_ns, guarantee, SPARE_PIECES * piece_ns)
         if leg.rate:
             leg.left_bytes += leg.rate * stall_ns
             leg.finish_ns += stall_ns

@@ -302,6 +302,8 @@ class Hop(Record):
     following: int
     #: The part of the leg's ``stalled_ns`` that messages on this link have used or missed.
     used_ns: int
+    #: On a disk: the sum of its stalls of the leg, before any was cut.
+    requested_ns: int
 
 
 class Access(Record):
