@@ -12,6 +12,7 @@ from unittest.mock import Mock
 import pytest
 from hypothesis import HealthCheck, settings
 
+from feitian_sim.experiments.estimate.pilot import read_resident_bytes
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.memory_limits import MemoryLimit
@@ -28,6 +29,9 @@ gc.set_threshold(100_000, 20, 20)
 # For the same reason, skip the collections at its exit.
 atexit.register(gc.freeze)
 _YOUNG_COLLECTOR = Mock(wraps=gc, collect=lambda: gc.collect(0))
+#: A worker collects all garbage when its memory has grown by this much.
+_COLLECTION_STEP_BYTES = 250 << 20
+_collected_at_bytes = 0
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 
@@ -48,6 +52,14 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         patch.setattr("feitian_sim.kernel.jit.compiled._import_backend", _reject_compilation)
         with set_compile_mode("never"):
             return (yield)
+
+
+def pytest_runtest_logfinish() -> None:
+    """Free the platforms of finished tests. A platform is full of cycles, and its run hides it from the collector."""
+    global _collected_at_bytes
+    if read_resident_bytes() > _collected_at_bytes + _COLLECTION_STEP_BYTES:
+        gc.collect()
+        _collected_at_bytes = read_resident_bytes()
 
 
 def _limit_full_collections(patch: pytest.MonkeyPatch) -> None:
