@@ -8,7 +8,8 @@ P(any loss) is the probability that some copyset in use fails. Let S1 be the sum
 copysets, and S2 the same sum over all pairs of copysets. Then S1 - S2 <= P <= S1 (Bonferroni). If these bounds are close,
 they are computed exactly and determine P. Otherwise P is sampled with the estimator of Karp and Luby (FOCS 1983), whose
 relative error does not grow as P becomes small: P is S1 times the mean of 1/K, where K is the number of copysets lost in
-a random burst that contains a copyset drawn beforehand. On a small cluster every burst is counted instead.
+a random burst that contains a copyset drawn beforehand. On a small cluster every burst is counted instead. And P is 1
+if thousands of plain random bursts all lose data, since the estimator would scatter around that value.
 """
 
 from __future__ import annotations
@@ -34,7 +35,10 @@ _RARE, _CLOSE = 0.1, 0.06
 _BLOCK, _MAXIMUM, _NARROW = 256, 4096, 0.01
 _Z = 1.959964
 #: All bursts are counted if there are at most this many, and at most this many pairs of a burst and a distinct row.
-_ALL_BURSTS, ALL_PAIRS = 200_000, 10_000_000
+_ALL_BURSTS, _ALL_PAIRS = 200_000, 10_000_000
+#: Plain random bursts that must all lose data for P(any loss) to count as 1, and those of them that are tried first.
+_PLAIN_BURSTS = 4096
+_FIRST_PLAIN_BURSTS = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,13 +100,44 @@ def estimate_burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rou
             # The next term of the series is S2 * S1 / 3 where sets fail independently: 0.2 % at most.
             low = first - second
             return BurstRisk(failures, low, low, first, True, 0, expected)
-    return _sample_risk(layout, failures, stream, expected, _BLOCK if is_rough else _MAXIMUM)
+    certain = find_certain_loss(
+        layout, layout.scheme, layout.sets, failures=failures, expected_chunks=expected, stream=stream.child("plain")
+    )
+    return certain or _sample_risk(layout, failures, stream, expected, _BLOCK if is_rough else _MAXIMUM)
+
+
+def find_certain_loss(
+    layout: Layout, scheme: Redundancy, rows: Ints, *, failures: int, expected_chunks: float, stream: Stream
+) -> BurstRisk | None:
+    """Return a risk of 1 if many plain random bursts all destroy one of ``rows``, and otherwise None.
+
+    ``rows``: the servers of each copyset or stripe, int64[rows, pieces]. At most a few thousand of them are tried.
+    """
+    if expected_chunks <= layout.weight:
+        return None
+    tried_rows = rows[:: 1 + len(rows) * _PLAIN_BURSTS // (4 * _ALL_PAIRS)]
+    for count in (_FIRST_PLAIN_BURSTS, _PLAIN_BURSTS - _FIRST_PLAIN_BURSTS):
+        keys = stream.uniforms(count * len(layout.servers)).reshape(count, -1)
+        failed = np.zeros((layout.view.count, count), dtype=np.bool_)
+        failed[layout.servers[np.argpartition(keys, failures - 1, axis=1)[:, :failures].T], np.arange(count)] = True
+        if not mask_destructive_bursts(scheme, tried_rows, failed).all():
+            return None
+    return BurstRisk(
+        failures=failures,
+        any_loss_ratio=1.0,
+        # The rule of three.
+        low=1 - 3 / _PLAIN_BURSTS,
+        high=1.0,
+        counted=False,
+        trials=_PLAIN_BURSTS,
+        expected_chunks=expected_chunks,
+    )
 
 
 def enumerate_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_] | None:
     """Return every burst as bool[servers of the view, bursts]; None if there are too many to try on ``rows`` rows."""
     count = math.comb(len(layout.servers), failures)
-    if count > _ALL_BURSTS or count * max(rows, layout.view.count) > ALL_PAIRS:
+    if count > _ALL_BURSTS or count * max(rows, layout.view.count) > _ALL_PAIRS:
         return None
     failed = np.zeros((layout.view.count, count), dtype=np.bool_)
     failed[np.array(list(combinations(layout.servers.tolist(), failures))).T, np.arange(count)] = True

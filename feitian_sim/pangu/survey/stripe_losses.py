@@ -22,10 +22,10 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.survey.bursts import (
-    ALL_PAIRS,
     BurstRisk,
     enumerate_bursts,
     estimate_risk,
+    find_certain_loss,
     mask_destructive_bursts,
     mask_missing_pieces,
 )
@@ -34,8 +34,6 @@ from feitian_sim.pangu.survey.layout import Layout
 
 Ints = npt.NDArray[np.int64]
 _WORD_BITS = 64
-#: Plain random bursts that must all lose data for P(any loss) to count as 1.
-_PLAIN = 4096
 #: Samples for the risk of stripes that share servers, and the most stripes that they are drawn from.
 _SAMPLES = 1 << 16
 #: Sampled bursts times the pieces that each is tried on, at most: a few seconds. Fewer widen the interval.
@@ -61,9 +59,8 @@ def estimate_stripe_burst_risk(
         return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if not layout.shares_servers and failures < code.fewest_fatal:
         return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
-    if expected > layout.weight and _always_loses(layout, code, rows, failures, stream):
-        # The rule of three.
-        return BurstRisk(failures, 1.0, 1 - 3 / _PLAIN, 1.0, False, _PLAIN, expected)
+    if certain := find_certain_loss(layout, code, rows, failures=failures, expected_chunks=expected, stream=stream):
+        return certain
     if layout.shares_servers:
         each, picked, masks, is_exact = _sample_losses(layout, code, rows, failures, stream)
         first = len(rows) * each
@@ -148,18 +145,6 @@ def _sample_losses(
     lost = (masks[picked] * (keys <= np.sort(keys, axis=1)[np.arange(_SAMPLES), hits - 1, None])).sum(axis=1)
     is_fatal = code.mask_fatal(lost)
     return float(steps[-1] / len(rows) * is_fatal.mean()), rows[picked[is_fatal]].astype(np.int64), lost[is_fatal], False
-
-
-def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, stream: Stream) -> bool:
-    """Whether many plain random bursts all destroy one of a few thousand ``rows``, which spares trying the others."""
-    some, servers = rows[:: 1 + len(rows) * _PLAIN // (4 * ALL_PAIRS)], layout.servers
-    for count in (_WORD_BITS, _PLAIN - _WORD_BITS):
-        keys = stream.uniforms(count * len(servers)).reshape(count, -1)
-        failed = np.zeros((layout.view.count, count), dtype=np.bool_)
-        failed[servers[np.argpartition(keys, failures - 1, axis=1)[:, :failures].T], np.arange(count)] = True
-        if not mask_destructive_bursts(code, some, failed).all():
-            return False
-    return True
 
 
 def _select_distinct_rows(layout: Layout, code: Redundancy) -> Ints:

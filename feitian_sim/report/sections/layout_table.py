@@ -7,7 +7,15 @@ from operator import attrgetter
 
 from feitian_sim.experiments.assessment.model import Movement, Survey
 from feitian_sim.experiments.assessment.table import DesignTable
-from feitian_sim.kernel.number_format import PROBABILITY, format_labelled, format_number, format_row, pluralize
+from feitian_sim.kernel.number_format import (
+    PROBABILITY,
+    format_labelled,
+    format_number,
+    format_probability,
+    format_row,
+    pluralize,
+)
+from feitian_sim.pangu.survey.bursts import BurstRisk
 from feitian_sim.report.model import Heading, Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
@@ -37,11 +45,13 @@ def tabulate_layouts(table: DesignTable) -> list[Table]:
         legend=legend,
         priority=Priority.DETAIL,
     )
+    risks = [risk for survey in surveys if survey for risk in survey.bursts]
     details = Table(
         title="Layout in detail",
         columns=columns,
         rows=list(_list_detail_rows(surveys)),
         numeric=numeric,
+        legend="" if all(risk.counted for risk in risks) else "≈ marks a probability that is estimated from a sample.",
         priority=Priority.DETAIL,
     )
     return [main, details]
@@ -74,7 +84,8 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
         )
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
         risks = [survey and survey.find_burst_risk(failures) for survey in surveys]
-        yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", PROBABILITY, "pangu.burst_loss_ratio")
+        cells = [_format_burst_risk(risk) for risk in risks]
+        yield Row([_format_servers(failures, "fail"), *cells], ["pangu.burst_loss_ratio"])
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")
     for level, known in (("disks", surveys), ("servers", surveys), ("racks", racked), ("power_domains", racked)):
         if not any(known):
@@ -90,6 +101,16 @@ def _read_row(records: Sequence[object], label: str, field: str, unit: str, *met
     if unit == PROBABILITY:
         return Row([label, *format_row(values, unit)], metrics)
     return Row(format_labelled(label, values, unit), metrics)
+
+
+def _format_burst_risk(risk: BurstRisk | None) -> str:
+    """Return the probability of any loss. A sampled one is marked, and has two digits even if it is close to 100 %."""
+    if risk is None:
+        return format_number(None)
+    if risk.counted:
+        return format_probability(risk.any_loss_ratio)
+    is_nearly_certain = risk.any_loss_ratio > 0.99
+    return f"≈ {format_probability(round(risk.any_loss_ratio, 2) if is_nearly_certain else risk.any_loss_ratio)}"
 
 
 def _create_width_row(surveys: _Surveys, label: str, index: int) -> Row:

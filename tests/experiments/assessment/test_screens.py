@@ -80,6 +80,19 @@ def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
     assert "1 server fails 100 % 0 " in screen
 
 
+def test_a_sampled_probability_is_marked_and_has_no_false_digits(run: Run) -> None:
+    """Of the 1,330 triples of servers, 945 are on distinct racks. Five servers contain such a triple in 99.4 %."""
+    Path("a.yaml").write_text(
+        "{name: bursts, duration: 1h, cluster: {racks: 7, machines_per_rack: 3, machine: {disks: 1}},"
+        " pangu: {model: batched, dataset: {bytes: 1TB}}}"
+    )
+    screen = run("assess", "a.yaml", "--quick", "--all", "--incidents=disk")
+    assert "3 servers fail 71 % " in screen
+    assert re.search("5 servers fail ≈ (99|100) % ", screen)
+    assert "10 servers fail ≈ 100 % " in screen
+    assert "≈ marks" in screen
+
+
 def test_hdfs_can_hold_what_it_stores(run: Run) -> None:
     """1.2 TB are stored, with no node above 80 %. HDFS passes over full nodes, so its 6.6 TB hold 2.2 TB."""
     nodes = [(1600, 720)] * 3 + [(600, 480)] * 3

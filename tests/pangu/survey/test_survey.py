@@ -73,6 +73,13 @@ def test_every_burst_of_a_small_cluster_by_enumeration(servers, replicas, sets, 
         estimate_burst_risk(small, servers + 1, stream())
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_a_burst_that_always_spans_three_racks_is_certain_to_lose_data(seed: int):
+    """Any 10 of 21 servers lie in at least four racks of three, and each triple on distinct racks holds a chunk."""
+    triples = [triple for triple in combinations(range(21), 3) if len({server // 3 for server in triple}) == 3]
+    assert estimate_burst_risk(of_sets(triples, 21), 10, stream(str(seed))).any_loss_ratio == 1
+
+
 def test_the_published_small_case():
     """N=9, R=3, S=4, three failures: 54 of 84 by random windows, 6 of 84 by copysets (Cidon et al., sec. 2)."""
     groups = [(0, 1, 2), (3, 4, 5), (6, 7, 8), (0, 3, 6), (1, 4, 7), (2, 5, 8)]
