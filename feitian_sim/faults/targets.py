@@ -305,12 +305,15 @@ def _name_problems(target: Target, where: Places) -> list[str]:
 
 
 def describe_unknown(what: str, found: str, names: tuple[str, ...]) -> str:
-    """Return an error message for an unknown name, suggesting the closest existing name."""
+    """Return an error message for an unknown name, suggesting the closest name in the same rack or machine."""
     if not names:
         return f"there is no {what.replace('_', ' ')} in this scenario, so not {found!r}"
-    near = get_close_matches(found, names, n=1)
+    parent = found.rpartition("/")[0]
+    siblings = [name for name in names if parent and name.rpartition("/")[0] == parent]
+    near = get_close_matches(found, siblings or names, n=1)
     hint = f"; did you mean {near[0]}?" if near else ""
-    return f"there is no {what.replace('_', ' ')} {found!r}{hint} (there are {_format_names(names)})"
+    known = f"{parent} has {_format_names(siblings)}" if siblings else f"there are {_format_names(names)}"
+    return f"there is no {what.replace('_', ' ')} {found!r}{hint} ({known})"
 
 
 def _format_names(names: Sequence[str]) -> str:
@@ -331,7 +334,9 @@ def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> lis
         # The split draws from all that match, whatever the mode.
         return []
     if len(names) > 1 and target.mode is None:
-        return [f"target matches {len(names)} ({_format_names(names)}): add mode: one, all, fixed or percent to it"]
+        return [
+            f"target matches more than one {unit} ({_format_names(names)}): add mode: one, all, fixed or percent to it"
+        ]
     if target.mode == "fixed" and target.value is not None and target.value > len(names):
         return [f"target wants {target.value:g}, but only {len(names)} match ({_format_names(names)})"]
     return []

@@ -72,7 +72,8 @@ def test_the_leader_is_who_leads_now() -> None:
             {"kind": "machine-crash", "target": {"role": "pangu.chunkservers", "mode": "all"}},
             "did you mean pangu.chunkserver?",
         ),
-        ({"kind": "machine-crash", "target": {"rack": "r1"}}, "target matches 3 (r1/m0, r1/m1, r1/m2): add mode"),
+        ({"kind": "machine-crash", "target": {"rack": "r1"}}, "more than one machine (r1/m0, r1/m1, r1/m2): add mode"),
+        ({"kind": "disk-fail", "target": {"disk": "r1/m2/d9"}}, "(r1/m2 has r1/m2/d0"),
         (
             {"kind": "machine-crash", "target": {"rack": "r1", "mode": "fixed", "value": 5}},
             "wants 5, but only 3 match",
