@@ -38,6 +38,10 @@ The *reserved level* is the largest level that `--incidents` names; `all`, `grow
 Otherwise it is the largest level of `pangu.spread` in the file, before any variant is applied. Without that key it is the
 rack, or the machine if the cluster has one rack or an unknown one. The worst repair and the clients use that level too.
 
+The fullest disk sets a capacity, so policies with few groups on a disk, such as `crush`, can differ by 10 % between
+layouts. `--runs` assesses several layouts. On unequal machines, the capacity with room to rebuild also depends on the
+repair throttle: while all slots are busy, copies go to the machines with a free slot, not to the emptiest ones.
+
 No value depends on the other candidates, nor does meeting a requirement. Only the data to move depends on which design is
 the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.""",
     "Durability": """\
@@ -48,7 +52,10 @@ in a power outage.""",
 These rows are for the stored data. Repair does not stop at the fill limit, so the fullest disk may exceed it.""",
     "Clients": """\
 These rows need a `read` or `write` load. No p99 is marked as the best, because its order between designs differed on
-real Ceph; see [the limitations](../explanation/limitations.md).""",
+real Ceph; see [the limitations](../explanation/limitations.md).
+
+No row covers the time between a failure and its detection, in which requests wait for silent servers. That time can
+be worse for clients than the repair. To see it, run the scenario with the fault, and read the phases of the workload.""",
     "Migration": "The rows on an added rack need `--incidents growth`.",
 }
 

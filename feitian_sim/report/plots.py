@@ -130,7 +130,7 @@ class Plots(Plotter):
     repair = _create_draw_method("repair", "The repair queue over time.")
     traffic = _create_draw_method("traffic", "Traffic by class of link over time.")
     power = _create_draw_method("power", "Power of machines, disks and switches over time.")
-    disk_use = _create_draw_method("disk-use", "Disk utilisation of each machine at the start and end of the run.")
+    disk_use = _create_draw_method("disk-use", "Disk fill of each machine at the start and end of the run.")
     machine_use = _create_draw_method(
         "machine-use", "CPU, memory, GPU, disk and NIC utilisation over time, by kind of machine."
     )

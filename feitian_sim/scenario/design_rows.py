@@ -176,7 +176,9 @@ def _list_rows() -> Iterator[DesignRow]:
     yield from _list_loss_rows(
         "named", f"the failure of a {ANY_UNIT}", "It is of a loss that is named in brackets, such as `[machine=ada]`."
     )
-    run = "It is of one run with requests, in which all designs lose the same unit."
+    run = (
+        "It is of one run with requests, which loses the unit with the most raw capacity, unless `--incidents` names one."
+    )
     phases = {"before": f"before a {ANY_UNIT} failure", "repair": f"during a {ANY_UNIT} repair"}
     for operation in ("read", "write"):
         for phase, words in phases.items():
@@ -193,7 +195,8 @@ def _list_rows() -> Iterator[DesignRow]:
             label=f"client throughput {words}",
             unit="1/s",
             better="higher",
-            definition=f"The requests per second that the closed loads complete {words}. {run}",
+            definition=f"The requests per second that the closed loads complete {words}. Open loads have a fixed rate, "
+            f"and do not count. {run}",
         )
     yield DesignRow(
         name="design.switch_ratio",

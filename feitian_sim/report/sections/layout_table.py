@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
 
-from feitian_sim.experiments.assessment.model import Movement, Survey
+from feitian_sim.experiments.assessment.model import BurstRisk, Movement, Survey
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.number_format import (
     PROBABILITY,
@@ -15,7 +15,6 @@ from feitian_sim.kernel.number_format import (
     format_row,
     pluralize,
 )
-from feitian_sim.pangu.survey.bursts import BurstRisk
 from feitian_sim.report.model import Heading, Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
@@ -83,7 +82,7 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
             racked, "two racks fail", "two_racks_lost.any_loss_ratio", PROBABILITY, "pangu.two_rack_loss_ratio"
         )
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
-        risks = [survey and survey.find_burst_risk(failures) for survey in surveys]
+        risks = [None if survey is None else survey.find_burst_risk(failures) for survey in surveys]
         cells = [_format_burst_risk(risk) for risk in risks]
         yield Row([_format_servers(failures, "fail"), *cells], ["pangu.burst_loss_ratio"])
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")

@@ -26,7 +26,7 @@ def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
         yield create_warning(
             SAMPLE_REFINED,
             f"the run was simulated again with {key}: {value}, because {reason}; "
-            f"set {key} to {value} to save the first attempt",
+            "with that value in the scenario, it is simulated only once",
             subject=key,
         )
     for shortfall in read_shortfalls(tables):

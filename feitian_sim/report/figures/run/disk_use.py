@@ -33,7 +33,7 @@ _OF_KINDS = (BLUE, GREEN, PURPLE, ORANGE, SKY, BLACK)
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw each machine's disk utilisation at the start and end of run 0, with machines ordered by rack."""
+    """Draw each machine's disk fill at the start and end of run 0, with machines ordered by rack."""
     columns = data.runs[0].columns("hardware.disk_use") if data.runs else {}
     if not columns:
         return Omitted("disk use was not sampled: there is no hardware.disk_use")
@@ -53,7 +53,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             kinds,
             has_known_racks=not data.runs[0].count("hardware.rack_unknown"),
         )
-    return builder.finish("disk-use", "Disk utilisation by machine", _format_caption(data))
+    return builder.finish("disk-use", "Disk fill by machine", _format_caption(data))
 
 
 def _list_machine_kinds(data: RunData, names: list[str]) -> list[str]:
@@ -65,7 +65,7 @@ def _list_machine_kinds(data: RunData, names: list[str]) -> list[str]:
 def _draw_points(
     builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str], *, has_known_racks: bool
 ) -> None:
-    panel = builder.add_panel("machines", Scale(1.0, "machine"), PERCENT, "disk utilisation")
+    panel = builder.add_panel("machines", Scale(1.0, "machine"), PERCENT, "disk fill")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
     styles = (SeriesStyle(BLUE, "none", 0, "o"), SeriesStyle(VERMILLION, "none", 0, "x"))
@@ -93,7 +93,7 @@ def _draw_points(
 
 
 def _measure_disk_shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
-    """Return each machine's disk utilisation at ``time_s``; NaN if it had no working disk in service."""
+    """Return each machine's disk fill at ``time_s``; NaN if it had no working disk in service."""
     place = {name: index for index, name in enumerate(names)}
     used, capacity = np.zeros(len(names)), np.zeros(len(names))
     now = columns["time_s"] == time_s
@@ -116,5 +116,5 @@ def _list_rack_starts(names: list[str]) -> list[int]:
 
 
 def _format_caption(data: RunData) -> str:
-    text = "Disk utilisation of each machine in service, before and after the run. A max/mean of 1 is even."
+    text = "Disk fill before and after the run, including machines that are down. A max/mean of 1 is even."
     return text + (" Run 0 is shown." if len(data.runs) > 1 else "")

@@ -54,4 +54,5 @@ def _convert_to_kw(watts: Series) -> Series:
 
 
 def _format_caption(data: RunData, window_s: float) -> str:
-    return f"Mean power in bins of {format_seconds(window_s)}, without client machines and cooling." + format_runs(data)
+    caption = f"Mean power in bins of {format_seconds(window_s)}, without client machines and cooling."
+    return f"{caption} Machines exclude their disks.{format_runs(data)}"

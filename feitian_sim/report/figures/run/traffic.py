@@ -78,4 +78,5 @@ def choose_sample_window_s(data: RunData, kind: str) -> float:
 
 
 def _format_caption(data: RunData, window_s: float) -> str:
-    return f"Traffic summed over all links of each class, in bins of {format_seconds(window_s)}." + format_runs(data)
+    caption = f"Sum over all links of each class, in both directions, in bins of {format_seconds(window_s)}."
+    return caption + format_runs(data)

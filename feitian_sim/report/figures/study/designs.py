@@ -122,7 +122,8 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
     return builder.finish(
         "recovery",
         "Recovery after a failure",
-        "Missing replicas or shards, as the mean over the failures. A line that ends above zero has not recovered.",
+        "Missing replicas or shards, as the mean over the failures. A line reaches zero only when all of these failures "
+        "are repaired.",
     )
 
 
