@@ -59,6 +59,11 @@ def create_parser(name: str, description: str | None, *, default_count: int) -> 
     return parser
 
 
+def start_pool(jobs: int) -> ProcessPoolExecutor:
+    """Return a pool of child processes. :func:`read_cpu_s` would not see the workers of Python's default fork server."""
+    return ProcessPoolExecutor(jobs, get_context("spawn"))
+
+
 def start_worker() -> ProcessPoolExecutor:
     """Return a pool of one process, so that its death affects one case."""
     # Threads of numeric libraries reserve address space and spin.

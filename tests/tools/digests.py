@@ -18,13 +18,13 @@ import re
 import subprocess
 import sys
 from collections.abc import Collection
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from time import process_time
 
 from feitian_sim.kernel import SECOND, MissingDataError
 from feitian_sim.scenario import Loaded, Scenario, build, load, load_text
 from tests.support.paths import REPOSITORY, TESTS
+from tests.tools.campaign import start_pool
 
 SCENARIOS = REPOSITORY / "scenarios"
 DIGEST_FILE = TESTS / "digests.txt"
@@ -279,7 +279,7 @@ def main(arguments: list[str] | None = None) -> int:
         parser.error(f"no scenario id starts with {' or '.join(options.prefixes)}: see `feitian list scenarios`")
     digests = {name: digest for name, digest in recorded().items() if path_of(name).is_file()}
     changed = too_short = 0
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         for name, (digest, cpu_s, missing) in zip(names, pool.map(_run, names), strict=True):
             if missing:
                 print(f"too short  {name}: no {', '.join(missing)}; extend it in OVERRIDES", flush=True)

@@ -14,7 +14,7 @@ import json
 import shutil
 import sys
 import traceback
-from concurrent.futures import ProcessPoolExecutor, as_completed
+from concurrent.futures import as_completed
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from time import process_time
@@ -28,6 +28,7 @@ from feitian_sim.experiments.sweep.sweep import Outcomes
 from feitian_sim.kernel import MissingDataError, ScenarioError
 from feitian_sim.scenario import Loaded, load
 from tests.support.studies import study
+from tests.tools.campaign import start_pool
 from tests.tools.digests import SCENARIOS, path_of, shipped
 from tests.tools.on_request import ON_REQUEST, format_cost, format_skipped
 
@@ -144,7 +145,7 @@ def main(arguments: list[str] | None = None) -> int:
             del selected[name]
             print(format_skipped(name))
     statuses = []
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         names = {
             pool.submit(outcome_of, path, options.output / name, options.max_seconds): name
             for name, path in selected.items()

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import argparse
 import sys
-from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -24,6 +23,7 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.scenario import RunResult, build, load
 from feitian_sim.scenario.metrics import build_metric_table
 from tests.support.metric_rules import Violation, caused_by, sampling_violations, violations
+from tests.tools.campaign import start_pool
 from tests.tools.digests import path_of, shipped, short_variant, unreached
 
 #: Scenarios that cause failures in a way that cannot be derived from their settings: the metrics, and the reason.
@@ -113,7 +113,7 @@ def main(arguments: list[str] | None = None) -> int:
     if not names:
         parser.error(f"no scenario id starts with {' or '.join(options.prefixes)}: see `feitian list scenarios`")
     by_metric: dict[str, dict[str, Violation]] = {}
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         for name, found in zip(names, pool.map(_violations_of, names), strict=True):
             if found is None:
                 print(f"skipped {name}: its trace is absent (set FEITIAN_DATA)", flush=True)

@@ -14,7 +14,6 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Collection
-from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from importlib.metadata import version
 from pathlib import Path
@@ -33,6 +32,7 @@ from tests.tools import (
     validation_figure,
     validations,
 )
+from tests.tools.campaign import start_pool
 from tests.tools.digests import SCENARIOS, path_of
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
@@ -153,7 +153,7 @@ def main(arguments: list[str] | None = None) -> int:
     if unknown := [part for part in parts if part not in (*known, *singles)]:
         parser.error(f"unknown part {unknown[0]!r}: choose from {', '.join((*known, *singles))}")
     has_failed = False
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         names = [name for name in SHOWCASE if name in parts]
         for name, problems in zip(names, pool.map(_refresh_result, names), strict=True):
             print(f"{'FAILED' if problems else 'refreshed':<10} {name}", *problems, sep="\n           ", flush=True)

@@ -86,3 +86,9 @@ def test_the_hash_covers_models_presets_and_oracles(tmp_path, name, is_input):
     before = hash_code.__wrapped__(tmp_path)
     file.write_text("after")
     assert (hash_code.__wrapped__(tmp_path) != before) == is_input
+
+
+@pytest.mark.slow
+def test_the_workers_of_a_pool_are_children_whose_cpu_time_counts() -> None:
+    with campaign.start_pool(1) as pool:
+        assert pool.submit(os.getppid).result() == os.getpid()

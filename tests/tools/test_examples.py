@@ -115,7 +115,7 @@ def test_an_expected_failure_must_name_a_variant_and_an_expectation(failure: str
 
 
 def test_a_large_example_runs_only_if_it_is_named_in_full(monkeypatch, capsys):
-    monkeypatch.setattr(examples, "ProcessPoolExecutor", ThreadPoolExecutor)
+    monkeypatch.setattr(examples, "start_pool", ThreadPoolExecutor)
     monkeypatch.setattr(examples, "outcome_of", lambda *_: examples.Outcome("passed", [], cpu_s=400))
     examples.main(["platform/"])
     output = capsys.readouterr().out

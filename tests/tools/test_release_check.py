@@ -87,7 +87,7 @@ def test_another_version_repeats_every_step(checkout: Path):
 def test_every_validation_runs_unless_it_is_on_request(monkeypatch: pytest.MonkeyPatch, capsys):
     ran: list[Path] = []
     monkeypatch.setattr(validations, "rows_of", lambda path, _: ran.append(path) or [])
-    monkeypatch.setattr(validations, "ProcessPoolExecutor", ThreadPoolExecutor)
+    monkeypatch.setattr(validations, "start_pool", ThreadPoolExecutor)
     assert validations.main([]) == 0
     skipped = {f"validation/{path.stem}" for path in SCENARIOS.glob("validation/*.yaml") if path not in ran}
     assert skipped == {name for name in ON_REQUEST if name.startswith("validation/")}
@@ -142,7 +142,7 @@ def test_a_failed_validation_fails_and_is_not_stored(
 ):
     row = Validated("mm1", "mean wait", 0.04, 0.05, "s", 0.001, "analytic", "", ok=is_within_tolerance, known_gap=None)
     monkeypatch.setattr(validations, "validate", lambda *_, **__: [row])
-    monkeypatch.setattr(validations, "ProcessPoolExecutor", ThreadPoolExecutor)
+    monkeypatch.setattr(validations, "start_pool", ThreadPoolExecutor)
     assert validations.main(["mm1", "-o", str(tmp_path)]) == exit_code
     assert (tmp_path / "mm1.pickle").exists() == is_within_tolerance
 
@@ -154,7 +154,7 @@ def test_a_rejected_validation_fails_without_hiding_the_others(tmp_path: Path, m
         return []
 
     monkeypatch.setattr(validations, "validate", validate)
-    monkeypatch.setattr(validations, "ProcessPoolExecutor", ThreadPoolExecutor)
+    monkeypatch.setattr(validations, "start_pool", ThreadPoolExecutor)
     assert validations.main(["mm1", "mmc", "-j", "1", "-o", str(tmp_path)]) == 1
     output = capsys.readouterr().out
     assert ("mm1: FAILED: a bad variant" in output, "mmc:" in output) == (True, True)

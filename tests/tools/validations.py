@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import argparse
 import sys
-from concurrent.futures import ProcessPoolExecutor, as_completed
+from concurrent.futures import as_completed
 from functools import partial
 from pathlib import Path
 from time import process_time
@@ -18,6 +18,7 @@ from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, VERDIC
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from tests.support.stored_results import stored
+from tests.tools.campaign import start_pool
 from tests.tools.digests import SCENARIOS
 from tests.tools.on_request import ON_REQUEST, format_cost, format_skipped
 
@@ -64,7 +65,7 @@ def main(arguments: list[str] | None = None) -> int:
                 print(format_skipped(f"validation/{name}"))
     all_rows: list[Validated] = []
     is_any_rejected = False
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         names = {pool.submit(_timed_rows, known[name], options.output): name for name in options.names}
         try:
             for future in as_completed(names):

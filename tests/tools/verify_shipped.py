@@ -11,7 +11,6 @@ from __future__ import annotations
 import argparse
 import io
 import sys
-from concurrent.futures import ProcessPoolExecutor
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -25,6 +24,7 @@ from feitian_sim.experiments.results.reader import Results
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.trust import Trust, use_trust
 from tests.support.stored_results import hash_code
+from tests.tools.campaign import start_pool
 from tests.tools.digests import path_of, shipped, short_variant
 
 _VERIFIED = "verified"
@@ -59,7 +59,7 @@ def main(arguments: list[str] | None = None) -> int:
     logged = options.log.read_text(encoding="utf-8").splitlines() if options.log and options.log.exists() else []
     done = {line.split()[1] for line in logged if line.startswith(_VERIFIED) and line.endswith(hash_code())}
     pending, failed = [name for name in names if name not in done], 0
-    with ProcessPoolExecutor(options.jobs) as pool:
+    with start_pool(options.jobs) as pool:
         for name, (ok, cpu_s, output) in zip(pending, pool.map(_verify, pending), strict=True):
             line = f"{_VERIFIED if ok else 'FAILED':<9} {name}  ({cpu_s:.1f} s)"
             print(line if ok else f"{line}\n{output}", flush=True)

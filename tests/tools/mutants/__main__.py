@@ -10,10 +10,9 @@ from __future__ import annotations
 import argparse
 import sys
 from collections.abc import Sequence
-from concurrent.futures import ProcessPoolExecutor
 from statistics import median, quantiles
 
-from tests.tools.campaign import parse_count
+from tests.tools.campaign import parse_count, start_pool
 from tests.tools.mutants.first_try import format_first_try
 from tests.tools.mutants.oracles import format_finder, format_idle, unjustified
 from tests.tools.mutants.row import BEGINNINGS, MAX_QUICK, MAXIMUM, Plan, Row, row_of, stored_row_of
@@ -43,7 +42,7 @@ def main() -> int:
     )
     _print_head()
     rows: list[Row] = []
-    with ProcessPoolExecutor(given.jobs) as pool:
+    with start_pool(given.jobs) as pool:
         for waiting in [pool.submit(stored_row_of if given.resume else row_of, number, plan) for number in numbers]:
             rows.append(waiting.result())
             _print_row(rows[-1])
