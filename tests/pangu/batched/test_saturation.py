@@ -108,9 +108,9 @@ def run_repair_beside_small_reads(model: str, reads_per_s: int) -> Run:
     )
 
 
-@pytest.mark.parametrize("reads_per_s", [40, 160])
+@pytest.mark.parametrize("reads_per_s", [40, 80, 160])
 def test_disks_are_as_busy_in_both_models_during_a_repair_beside_small_reads(reads_per_s: int):
-    """The head returns to a copy after each read that interrupts it. At these loads, the repairs are equally fast."""
+    """The head returns to a copy after each read that interrupts it."""
     explicit_ratio, batched_ratio = (
         select_rows(
             run_repair_beside_small_reads(model, reads_per_s).result.tables.columns(CopyUsage.kind), resource_type="disk"
@@ -120,11 +120,14 @@ def test_disks_are_as_busy_in_both_models_during_a_repair_beside_small_reads(rea
     assert batched_ratio == pytest.approx(explicit_ratio, rel=0.06)
 
 
-def test_small_reads_that_take_half_of_each_disk_slow_a_repair_as_much_in_both_models():
+@pytest.mark.parametrize("reads_per_s", [80, 160])
+def test_small_reads_slow_a_repair_as_much_in_both_models(reads_per_s: int):
+    """At 80 reads a second, the returns of the head decide the stalls. At 160, the time of the stages in turn does."""
     explicit_rate, batched_rate = (
-        run_repair_beside_small_reads(model, 160).metrics["pangu.repair_bytes_per_s"] for model in ("explicit", "batched")
+        run_repair_beside_small_reads(model, reads_per_s).metrics["pangu.repair_bytes_per_s"]
+        for model in ("explicit", "batched")
     )
-    assert batched_rate == pytest.approx(explicit_rate, rel=0.15)
+    assert batched_rate == pytest.approx(explicit_rate, rel=0.1)
 
 
 def test_small_reads_stall_a_pipeline_of_background_writes_as_much_in_both_models():

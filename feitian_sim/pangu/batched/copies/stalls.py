@@ -38,15 +38,30 @@ def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
 
 
 @inlined
-def compute_interrupted_ratio[Ratio: (float, Floats)](per_piece: Ratio, return_pieces: Ratio, use: float) -> Ratio:
-    """Return the share of a transfer's pieces that follow a small access, and so need the head to return first.
+def compute_interrupted_ratio[Ratio: (float, Floats)](per_piece: Ratio, return_pieces: Ratio) -> Ratio:
+    """Return the share of the pieces on a saturated disk that follow a small access, and so need the head to return.
 
     ``per_piece``: those accesses in the time of a piece. A run of pieces ends with the one in which an access arrives,
-    or with the first if one arrives during the return. Poisson arrivals give 1 + exp(-exponent) use / per_piece pieces.
+    or with the first if one arrives during the return. Poisson arrivals give 1 + exp(-exponent) / per_piece pieces.
     """
-    exponent = per_piece * (return_pieces + 0.5 / use)
+    exponent = per_piece * (return_pieces + 0.5)
     arrivals = per_piece * (1 + exponent + exponent * exponent / 2)
-    return arrivals / (arrivals + use)
+    return arrivals / (arrivals + 1.0)
+
+
+@inlined
+def _compute_interrupted_ratio_at_use(clients: ClientLoad, use: float) -> float:
+    """Return :func:`compute_interrupted_ratio` for a disk of which bulk transfers want the share ``use``.
+
+    If they leave idle time, the next piece is not yet due when the head returns (:mod:`feitian_sim.hardware.turns`).
+    So only the accesses between the starts of two pieces count. With probability exp(-arrivals), there is none.
+    """
+    if use >= MAX_SHARE:
+        return compute_interrupted_ratio(clients.small_per_piece, clients.return_pieces)
+    arrivals = clients.small_per_piece / use
+    # A series, which gives the same bits on every processor.
+    growth = 1 + arrivals + arrivals * arrivals / 2 + arrivals * arrivals * arrivals / 6
+    return 1 - 1 / growth
 
 
 def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
@@ -57,7 +72,7 @@ def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
     of Poisson arrivals, independent between disks. Times are in pieces.
     """
     owed = clients.owed_ratio / use
-    returns = compute_interrupted_ratio(clients.small_per_piece, clients.return_pieces, use) * clients.return_pieces * use
+    returns = _compute_interrupted_ratio_at_use(clients, use) * clients.return_pieces * use
     taken = min(MAX_SHARE, 1 - (1 - clients.queue_ratio) / (1 + returns))
     # The rate at which a burst ends, and with it a stall.
     ends = 2 * (1 - taken) * (1 - taken) * clients.accesses_per_piece / taken

@@ -321,7 +321,7 @@ class MeanLoad:
         has_flows = (1.0 + copy_weight) * flow_loads / (1.0 + copy_weight * flow_loads)
         return_pieces = self._return_pieces[self.heads]
         per_piece = small_per_ns * self._piece_ns[self.heads]
-        returns = compute_interrupted_ratio(per_piece, return_pieces, use=1.0) * return_pieces
+        returns = compute_interrupted_ratio(per_piece, return_pieces) * return_pieces
         return_ratios: Floats = has_flows * left_ratios * returns / (1.0 + returns)
         return return_ratios
 
@@ -493,7 +493,7 @@ class MeanLoad:
         # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
         returns = self._return_pieces * self._measure_bulk_ratios()
         per_piece = work[SMALL_ACCESSES] * self._piece_ns
-        interrupted = compute_interrupted_ratio(per_piece, returns, use=1.0)
+        interrupted = compute_interrupted_ratio(per_piece, returns)
         # Small requests leave the share of the copies' class. Each flow competes by itself.
         ratio = self._class_ratio
         owed = ratio / (1.0 + ratio) / (1.0 + np.minimum(1.0, per_piece / ratio) * returns)
