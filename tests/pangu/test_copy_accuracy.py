@@ -108,6 +108,18 @@ def test_a_rebuild_takes_one_slot_of_a_server_that_holds_several_sources(model):
     assert metrics["pangu.restore_after_detection_s"] == pytest.approx(expected_s, rel=0.06)
 
 
+def test_a_new_stretch_applies_only_to_the_bytes_that_a_leg_has_left():
+    link = Link.allocate(1, capacity=1.0, available_ratio=1.0, members=1)[0]
+    legs = Leg.allocate(1, work_bytes=1000.0, streams=1.0, stretch=4.0)
+    copy_shares.add_leg(link, legs, 0, 0)
+    # 250 bytes take 1,000 ns, and the other 750 bytes 1,500 ns.
+    copy_shares.stretch_leg(link, legs, 0, 1000, 2.0)
+    assert copy_shares.measure_served_ratio(link, legs, 0, 1000) == pytest.approx(0.25)
+    copy_shares.stretch_leg(link, legs, 0, 3000, 8.0)
+    assert legs[0].end_ns == 2500
+    assert link.busy_ns == pytest.approx(1000)
+
+
 def test_long_lists_of_legs_stay_sorted_while_legs_end_and_change_links():
     random = np.random.default_rng(1)
     count = 200

@@ -205,3 +205,31 @@ def test_placing_by_fill_beats_placing_at_random_for_concurrent_writers(model):
 
 def test_a_late_source_does_not_lengthen_a_rebuild_that_its_target_limits():
     assert measure_mean(REPAIR_S, "late-source-of-a-rebuild") == pytest.approx(68, rel=0.1)
+
+
+def test_the_first_rebuilds_of_a_wave_are_stalled_like_the_last():
+    """The first rebuilds start on links that have no other copy yet."""
+    assert measure_mean(REPAIR_S, "rebuilds-in-one-wave") == pytest.approx(131.7, rel=0.15)
+
+
+def test_reads_that_stop_before_the_detection_do_not_slow_the_rebuilds():
+    unloaded_s = measure_mean(REPAIR_S, "rebuilds-in-one-wave", "load=[]")
+    assert measure_mean(REPAIR_S, "rebuilds-in-one-wave", "load[0].stop=4s") == pytest.approx(unloaded_s, rel=0.03)
+
+
+@pytest.mark.parametrize(("start_s", "stop_s"), [(9, 14), (14, 40)])
+def test_running_copies_follow_small_reads_that_stop_or_start(start_s: int, stop_s: int):
+    """The copies of 1 GiB start at about 11 s. The models place other chunks, so the delays are compared."""
+    reads = f"read_size: 64KiB, start: {start_s}s, stop: {stop_s}s, arrival: {{kind: poisson, rate: 180/s}}"
+    delays_s = {}
+    for model in ("explicit", "batched"):
+        settings = (
+            f"pangu.model={model}",
+            "cluster.racks=7",
+            "pangu.chunk_size=1GiB",
+            "pangu.dataset={bytes: 14GiB, file_size: 1GiB}",
+            "faults[0].target.rack=r6",
+        )
+        loaded_s = measure_mean(REPAIR_S, "repair-on-loaded-disks", *settings, f"load=[{{kind: read, {reads}}}]")
+        delays_s[model] = loaded_s - measure_mean(REPAIR_S, "repair-on-loaded-disks", *settings, "load=[]")
+    assert delays_s["batched"] == pytest.approx(delays_s["explicit"], rel=0.1, abs=1)

@@ -27,6 +27,7 @@ from feitian_sim.pangu.batched.copies.transfers import (
     set_sources,
     start_transfer,
     stop_transfer,
+    update_stalls,
 )
 from feitian_sim.pangu.batched.table.pieces import group_width, mask_missing, set_place
 from feitian_sim.pangu.batched.table.state import DEAD, PARKED, READABLE, SILENT, Table
@@ -135,7 +136,7 @@ def _divide_slots(table: Table, copies: Copies) -> None:
 
 
 def update_transfers(table: Table, copies: Copies, divides_slots: bool) -> None:
-    """Apply the present speeds of the links. With ``divides_slots``, also divide each lane's slots among its rows.
+    """Apply the present speeds and stalls. With ``divides_slots``, also divide each lane's slots among its rows.
 
     The legs of a copy can be ahead of it, so one that crosses a changed link gets new legs for what it has left.
     """
@@ -157,6 +158,8 @@ def update_transfers(table: Table, copies: Copies, divides_slots: bool) -> None:
         copy = get_copy_at(copies, position)
         if copy.done_ratio < 1:
             start_transfer(table, copies, copy)
+        else:
+            update_stalls(copies, copy)
         first = get_first_leg(copies, copy)
         for number in range(first, first + copy.leg_count):
             set_rate(copies.links[copies.legs[number].link], copies.legs, now_ns)

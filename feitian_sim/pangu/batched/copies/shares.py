@@ -122,6 +122,11 @@ def _find_successor(link: Link, legs: Rows[Leg], leg: Leg) -> int:
 
 def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
     """Start leg ``number``, whose work and streams are set. Legs must be added in the order of their starts."""
+    _insert_leg(link, legs, number, start_ns, legs[number].work_bytes)
+
+
+def _insert_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int, left_bytes: float) -> None:
+    """Put a leg on its link, where each of its streams has ``left_bytes`` to move."""
     set_rate(link, legs, start_ns)
     if not link.leg_count:
         link.updated_ns = start_ns
@@ -131,7 +136,7 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
         link.seeking_streams = 0.0
     leg = legs[number]
     leg.end_ns = 0
-    leg.virtual_end_bytes = link.virtual_bytes + leg.stretch * leg.work_bytes
+    leg.virtual_end_bytes = link.virtual_bytes + leg.stretch * left_bytes
     after = _find_successor(link, legs, leg)
     before = link.last if after < 0 else legs[after].before
     leg.before = before
@@ -149,7 +154,7 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
     link.stalled_streams += leg.streams - leg.streams / leg.stretch
     link.seek_streams += leg.seek_streams
     link.seeking_streams += leg.streams * leg.seek_ratio
-    link.backlog_bytes += leg.stretch * leg.work_bytes * leg.streams
+    link.backlog_bytes += leg.stretch * left_bytes * leg.streams
     link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams, link.seeking_streams)
 
 
@@ -173,11 +178,16 @@ def cancel_leg(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> None:
     _remove(link, leg)
 
 
-def stretch_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int, stretch: float) -> None:
-    """Set the ``stretch`` of a leg that has just been added."""
-    cancel_leg(link, legs, number, start_ns)
-    legs[number].stretch = stretch
-    add_leg(link, legs, number, start_ns)
+def stretch_leg(link: Link, legs: Rows[Leg], number: int, now_ns: int, stretch: float) -> None:
+    """Set the ``stretch`` of a leg for the bytes that it has left at ``now_ns``, if it has any."""
+    leg = legs[number]
+    _synchronize(link, legs, now_ns)
+    if leg.end_ns:
+        return
+    left_bytes = max(0.0, leg.virtual_end_bytes - link.virtual_bytes) / leg.stretch
+    cancel_leg(link, legs, number, now_ns)
+    leg.stretch = stretch
+    _insert_leg(link, legs, number, now_ns, left_bytes)
 
 
 def measure_served_ratio(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> float:

@@ -155,7 +155,7 @@ def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) ->
     worst_time = 0.0
     worst_loss = 0.0
     arrivals_per_ns = 0.0
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         leg = _get_leg(copies, copy, position)
         if leg.side == side:
             time_ratio, loss = _estimate_bursts(copies, leg, compute_fair_ns(copies, leg) / flow_ns)
@@ -175,7 +175,7 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
         return unloaded_ns
     # Between its bursts, it takes what its rivals leave while they have a burst on their other side.
     between_ns = float(copy.min_ns)
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         leg = _get_leg(copies, copy, position)
         if leg.side in (source, TARGET):
             rivals_loss = source_time * source_loss if leg.side == TARGET else target_time * target_loss
@@ -196,7 +196,7 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
     meetings = max(1.0, arrivals_per_ns * round_ns)
     # Near saturation, the time in a processor-sharing queue is exponential: its deviation equals its mean.
     deviation_ratio = min(1.0, source_time * source_loss / left_ratio / math.sqrt(meetings))
-    copy.late_ratio = deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
+    copy.present_late_ratio = deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
     return mean_ns
 
 
@@ -205,6 +205,7 @@ def _add_use(copies: Copies, leg: Leg, flow_ns: float) -> float:
     """Count a leg whose flow takes ``flow_ns`` in the use of its disk, and return that use. Its rivals may be faster."""
     link = copies.links[leg.link]
     at_same_rate = compute_fair_ns(copies, leg) / flow_ns
+    link.use -= leg.streams * leg.use
     leg.use = min(1.0, at_same_rate) / _count_transfers(copies, leg)
     link.use += leg.streams * leg.use
     return max(at_same_rate, leg.use + (link.use - leg.use) / link.members * copies.progress.transfer_ratio)
@@ -214,18 +215,19 @@ def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
     """Return how long the messages of a copy wait for flows of clients, if all NICs are as busy as those of its legs."""
     total_ns = 0.0
     nics = 0
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         total_ns += copies.clients[_get_leg(copies, copy, position).own_link].message_wait_ns
         nics += int(_get_leg(copies, copy, position).link_kind == NIC_LINK)
     return _NIC_CROSSINGS * total_ns / max(1, nics)
 
 
-def compute_stretch(copies: Copies, copy: Copy) -> float:
-    """Return ``Copy.stretch`` for a copy that has only its reading legs, and set its ``late_ratio``."""
+def estimate_stalls(copies: Copies, copy: Copy) -> None:
+    """Set ``present_stretch`` and ``present_late_ratio`` of a copy, from the clients and rivals on its reading legs."""
+    copy.present_late_ratio = 0.0
     source = TARGET
     source_ns = 0.0
     slowest_leg_ns = float(copy.min_ns)
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         leg = _get_leg(copies, copy, position)
         leg_ns = compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
         slowest_leg_ns = max(slowest_leg_ns, leg_ns)
@@ -233,13 +235,13 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
             source = leg.side
             source_ns = leg_ns
     unloaded_ns = float(copy.min_ns)
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         if _get_leg(copies, copy, position).side in (source, TARGET):
             unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, _get_leg(copies, copy, position)))
     copy.stalled_ratio = 0.0
     copy.owed_ratio = 1.0
     disks_ns = 0.0
-    for position in range(copy.leg_count):
+    for position in range(copy.read_leg_count):
         leg = _get_leg(copies, copy, position)
         clients = copies.clients[leg.own_link]
         if clients.queue_ratio > _MIN_SHARE:
@@ -250,4 +252,4 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
     flow_ns = _estimate_beside_flows_ns(copies, copy, source, unloaded_ns)
     stalled_ns = flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio)
     # A pipeline is no slower than its stages in turn: reading the copy, sending it, and writing it.
-    return max(1.0, min(stalled_ns, disks_ns + flow_ns) / slowest_leg_ns)
+    copy.present_stretch = max(1.0, min(stalled_ns, disks_ns + flow_ns) / slowest_leg_ns)

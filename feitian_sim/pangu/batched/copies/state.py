@@ -260,6 +260,9 @@ class Copy(Record):
     stretch: float
     #: The share of that time for which it then waits for its last source. The others have freed their links.
     late_ratio: float
+    #: Both are means over the bytes of its present transfer. These values apply to the bytes that it has left.
+    present_stretch: float
+    present_late_ratio: float
     #: The share of the time for which small requests stall it, and the share of its rate that they leave at least.
     stalled_ratio: float
     owed_ratio: float
@@ -339,7 +342,7 @@ class Leg(Record):
     seek_ratio: float
     streams: float
     seek_streams: float
-    #: It holds its share this many times as long as its bytes need (``Copy.stretch``).
+    #: It holds its share this many times as long as its bytes need (``Copy.present_stretch``).
     stretch: float
     #: The share of a disk that one of its streams takes between stalls; 0 without clients there.
     use: float

@@ -29,7 +29,7 @@ from feitian_sim.pangu.batched.copies.shares import (
     serve_link,
     stretch_leg,
 )
-from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_stretch, estimate_message_wait_ns
+from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, estimate_message_wait_ns, estimate_stalls
 from feitian_sim.pangu.batched.copies.state import (
     DISK_LINK,
     DOWN,
@@ -469,24 +469,54 @@ def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
 
 
 @inlined
-def _stretch(copy: Copy, duration_ns: int) -> int:
-    return duration_ns + int(min(float(STALLED_NS), (copy.stretch - 1) * duration_ns))
+def _stretch(duration_ns: int, factor: float) -> int:
+    return duration_ns + int(min(float(STALLED_NS), (factor - 1) * duration_ns))
+
+
+def _set_stalls(copies: Copies, copy: Copy, left_ratio: float) -> None:
+    """Estimate the present stalls of a copy, and apply them to the share ``left_ratio`` of its reads."""
+    former_stretch = copy.present_stretch
+    former_late_ratio = copy.present_late_ratio
+    estimate_stalls(copies, copy)
+    copy.late_ratio += left_ratio * (copy.present_late_ratio - former_late_ratio)
+    if copy.present_stretch == former_stretch:
+        return
+    factor = 1 + left_ratio * (copy.present_stretch - former_stretch) / copy.stretch
+    copy.stretch *= factor
+    copy.shared_ns = _stretch(copy.shared_ns, factor)
+    first = get_first_leg(copies, copy)
+    for number in range(first, first + copy.read_leg_count):
+        leg = copies.legs[number]
+        leg.alone_ns = _stretch(leg.alone_ns, factor)
+        stretch_leg(copies.links[leg.link], copies.legs, number, get_link_time_ns(copies), copy.present_stretch)
+
+
+def update_stalls(copies: Copies, copy: Copy) -> None:
+    """Let the reads that a running copy has left follow the present load of the clients, and its present rivals."""
+    if not len(copies.clients) or copy.phase in (WRITING, FAILING):
+        return
+    now_ns = get_link_time_ns(copies)
+    # What its rate limit has left, or else its slowest leg.
+    limited_ns = copy.transfer_start_ns + _stretch(copy.min_ns, copy.stretch) - now_ns
+    left_ratio = limited_ns / (copy.min_ns * copy.present_stretch)
+    first = get_first_leg(copies, copy)
+    for number in range(first, first + copy.read_leg_count):
+        link = copies.links[copies.legs[number].link]
+        left_ratio = max(left_ratio, 1 - measure_served_ratio(link, copies.legs, number, now_ns))
+    if left_ratio > 0:
+        _set_stalls(copies, copy, left_ratio)
 
 
 def _apply_stalls(copies: Copies, copy: Copy) -> None:
     """Lengthen the reads of a copy, which has no other legs yet, by their stalls."""
     copy.read_leg_count = copy.leg_count
-    first = get_first_leg(copies, copy)
     copy.stretch = 1.0
+    copy.present_stretch = 1.0
     copy.late_ratio = 0.0
+    copy.present_late_ratio = 0.0
     if len(copies.clients):
-        copy.stretch = compute_stretch(copies, copy)
+        _set_stalls(copies, copy, 1.0)
         _add_wait(copy, estimate_message_wait_ns(copies, copy))
-    for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
-        leg = copies.legs[number]
-        leg.alone_ns = _stretch(copy, leg.alone_ns)
-        stretch_leg(copies.links[leg.link], copies.legs, number, copy.transfer_start_ns, copy.stretch)
-    copy.shared_ns = _stretch(copy, copy.shared_ns)
     copies.progress.transfer_ratio = copy.shared_ns / (copy.shared_ns + copy.rounds * copy.dispatch_ns)
 
 
@@ -597,7 +627,7 @@ def estimate_moving_ns(copies: Copies, copy: Copy, number: int) -> int:
 
 def estimate_path_ns(copies: Copies, copy: Copy, source: int) -> int:
     """Return the time in which all rounds of a copy read the piece ``source``, if nothing changes."""
-    path_ns = _stretch(copy, copy.min_ns)
+    path_ns = _stretch(copy.min_ns, copy.stretch)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.read_leg_count):
         if copies.legs[number].side in (source, TARGET):
@@ -612,7 +642,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     """
     if copy.phase == FAILING:
         return copy.transfer_end_ns
-    transfer_ns = 0 if copy.phase == WRITING else _stretch(copy, copy.min_ns)
+    transfer_ns = 0 if copy.phase == WRITING else _stretch(copy.min_ns, copy.stretch)
     first = get_first_leg(copies, copy)
     target_ns = 0
     for number in range(first, first + copy.leg_count):

@@ -130,7 +130,7 @@ def _list_path(
             if leg.access_bytes:
                 rate = copies.links[link.number].capacity
             if leg.access_bytes and source != TARGET:
-                queued_ns = estimate_moving_ns(copies, copy, number) / leg.stretch / max(1.0, copy.rounds)
+                queued_ns = estimate_moving_ns(copies, copy, number) / copy.stretch / max(1.0, copy.rounds)
                 flow.to_ns = min(to_ns, flow.from_ns + max(1, int(queued_ns)))
             _add_transfer(traffic, link, flow, min(rate, copies.links[link.number].capacity))
             flow.to_ns = to_ns
