@@ -233,3 +233,16 @@ def test_running_copies_follow_small_reads_that_stop_or_start(start_s: int, stop
         loaded_s = measure_mean(REPAIR_S, "repair-on-loaded-disks", *settings, f"load=[{{kind: read, {reads}}}]")
         delays_s[model] = loaded_s - measure_mean(REPAIR_S, "repair-on-loaded-disks", *settings, "load=[]")
     assert delays_s["batched"] == pytest.approx(delays_s["explicit"], rel=0.1, abs=1)
+
+
+def test_a_copy_at_its_rate_limit_cannot_make_up_for_large_reads():
+    explicit_s = measure_mean(REPAIR_S, "reads-as-large-as-copies", "pangu.model=explicit")
+    assert measure_mean(REPAIR_S, "reads-as-large-as-copies") == pytest.approx(explicit_s, rel=0.15)
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=True, reason="the batched repair is a fifth too short: see docs/explanation/accuracy.md")
+def test_two_closed_readers_on_each_disk_slow_a_repair_as_much_in_both_models():
+    readers = "load=[{kind: read, read_size: 64MiB, start: 8s, clients: 64}]"
+    explicit_s = measure_mean(REPAIR_S, "reads-as-large-as-copies", readers, "pangu.model=explicit")
+    assert measure_mean(REPAIR_S, "reads-as-large-as-copies", readers) == pytest.approx(explicit_s, rel=0.15)

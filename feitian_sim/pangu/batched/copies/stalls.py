@@ -146,15 +146,15 @@ def _estimate_bursts(copies: Copies, leg: Leg, use: float) -> tuple[float, float
     return load / depth, max(0.0, 1 - (1 - depth) / slowdown / use)
 
 
-def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) -> tuple[float, float, float]:
+def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) -> tuple[float, float, int]:
     """Return the worst :func:`_estimate_bursts` on one side of a flow that takes ``flow_ns`` between bursts.
 
-    The third value is the flows of clients that start on that link in a nanosecond. The links of a side carry much the
-    same flows, so their bursts do not add up.
+    The third value is the position of that leg. The links of a side carry much the same flows, so their bursts do not
+    add up.
     """
     worst_time = 0.0
     worst_loss = 0.0
-    arrivals_per_ns = 0.0
+    worst_position = 0
     for position in range(copy.read_leg_count):
         leg = _get_leg(copies, copy, position)
         if leg.side == side:
@@ -162,9 +162,54 @@ def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) ->
             if time_ratio * loss > worst_time * worst_loss:
                 worst_time = time_ratio
                 worst_loss = loss
-                clients = copies.clients[leg.own_link]
-                arrivals_per_ns = clients.flow_ratio * copies.links[leg.own_link].capacity / max(1.0, clients.flow_bytes)
-    return worst_time, worst_loss, arrivals_per_ns
+                worst_position = position
+    return worst_time, worst_loss, worst_position
+
+
+@inlined
+def _count_arrivals(copies: Copies, leg: Leg, span_ns: float) -> float:
+    """Return the mean number of flows of clients that start on a leg's link in ``span_ns``."""
+    clients = copies.clients[leg.own_link]
+    return span_ns * clients.flow_ratio * copies.links[leg.own_link].capacity / max(1.0, clients.flow_bytes)
+
+
+def _estimate_excess_ratio(copies: Copies, leg: Leg, lost_ratio: float, round_ns: float) -> float:
+    """Return the share by which a copy outlasts ``round_ns``, its time at the mean rate that flows of clients leave it.
+
+    A copy stays longer on a link that is busy when it starts. ``lost_ratio``: the mean share of its rate that it loses.
+    The excess is that of discriminatory processor sharing, between its limits for long copies (Avrachenkov et al.,
+    INFOCOM 2005) and for short ones, which keep the flows that they find. It is 0 if copies weigh as much as clients.
+    It assumes independent flows, and so counts only for reads (``ClientLoad.read_ratio``).
+    """
+    if lost_ratio <= 0:
+        return 0.0
+    clients = copies.clients[leg.own_link]
+    odds = lost_ratio / (1 - lost_ratio)
+    long_inverse = 2 * _count_arrivals(copies, leg, round_ns) / (odds * odds)
+    short_inverse = _count_transfers(copies, leg) * clients.copy_weight / lost_ratio
+    return clients.read_ratio * max(0.0, 1 - clients.copy_weight) / (long_inverse + short_inverse)
+
+
+def _estimate_with_bursts(copies: Copies, copy: Copy, source: int, between_ns: float) -> tuple[float, float]:
+    """Return the mean time of the flow from ``source``, if it would take ``between_ns`` at its rate between bursts.
+
+    The second value is the relative standard deviation of that time, by the bursts at the source.
+    """
+    source_time, source_loss, source_position = _find_worst_bursts(copies, copy, source, between_ns)
+    target_time, target_loss, target_position = _find_worst_bursts(copies, copy, TARGET, between_ns)
+    source_leg = _get_leg(copies, copy, source_position)
+    target_leg = _get_leg(copies, copy, target_position)
+    # While both sides have a burst, only the larger loss counts.
+    overlap = source_time * target_time * min(source_loss, target_loss)
+    left_ratio = 1 - source_time * source_loss - target_time * target_loss + overlap
+    round_ns = between_ns / left_ratio / max(1.0, copy.rounds)
+    excess_ratio = _estimate_excess_ratio(copies, source_leg, source_time * source_loss, round_ns)
+    excess_ratio += _estimate_excess_ratio(copies, target_leg, target_time * target_loss, round_ns)
+    # The clients' flows that it meets are a Poisson count.
+    meetings = max(1.0, _count_arrivals(copies, source_leg, round_ns))
+    # Near saturation, the time in a processor-sharing queue is exponential: its deviation equals its mean.
+    deviation_ratio = min(1.0, source_time * source_loss / left_ratio / math.sqrt(meetings))
+    return between_ns / left_ratio * (1 + excess_ratio), deviation_ratio
 
 
 def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_ns: float) -> float:
@@ -183,21 +228,12 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
             flows = _count_transfers(copies, leg) * (count_bits(copy.source_mask) if leg.side == TARGET else 1)
             freed_ratio = rivals_loss * (1 - 1 / flows)
             between_ns = max(between_ns, compute_fair_ns(copies, leg) * (1 - freed_ratio))
-    source_time, source_loss, arrivals_per_ns = _find_worst_bursts(copies, copy, source, between_ns)
-    target_time, target_loss, _ = _find_worst_bursts(copies, copy, TARGET, between_ns)
-    # While both sides have a burst, only the larger loss counts.
-    overlap = source_time * target_time * min(source_loss, target_loss)
-    left_ratio = 1 - source_time * source_loss - target_time * target_loss + overlap
-    mean_ns = between_ns / left_ratio
+    flow_ns, deviation_ratio = _estimate_with_bursts(copies, copy, source, between_ns)
     # A rebuild waits for the last of its k flows, which is up to (k - 1) / sqrt(2 k - 1) standard deviations late
-    # (Hartley and David, Ann. Math. Statist. 1954). The clients' flows that each meets are a Poisson count.
+    # (Hartley and David, Ann. Math. Statist. 1954).
     sources = count_bits(copy.source_mask)
-    round_ns = mean_ns / max(1.0, copy.rounds)
-    meetings = max(1.0, arrivals_per_ns * round_ns)
-    # Near saturation, the time in a processor-sharing queue is exponential: its deviation equals its mean.
-    deviation_ratio = min(1.0, source_time * source_loss / left_ratio / math.sqrt(meetings))
     copy.present_late_ratio = deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
-    return mean_ns
+    return flow_ns
 
 
 @inlined
@@ -222,7 +258,7 @@ def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
 
 
 def estimate_stalls(copies: Copies, copy: Copy) -> None:
-    """Set ``present_stretch`` and ``present_late_ratio`` of a copy, from the clients and rivals on its reading legs."""
+    """Set the present stretches and ``present_late_ratio`` of a copy, from the clients and rivals on its reading legs."""
     copy.present_late_ratio = 0.0
     source = TARGET
     source_ns = 0.0
@@ -253,3 +289,8 @@ def estimate_stalls(copies: Copies, copy: Copy) -> None:
     stalled_ns = flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio)
     # A pipeline is no slower than its stages in turn: reading the copy, sending it, and writing it.
     copy.present_stretch = max(1.0, min(stalled_ns, disks_ns + flow_ns) / slowest_leg_ns)
+    # What rivals leave is of no use above the rate limit, at which the copy cannot make up for the bursts.
+    limited_ns, _ = _estimate_with_bursts(copies, copy, source, float(copy.min_ns))
+    added_stretch = max(0.0, limited_ns / copy.min_ns - copy.present_stretch)
+    read_ratio = copies.clients[_get_leg(copies, copy, 0).own_link].read_ratio
+    copy.present_limit_stretch = copy.present_stretch + read_ratio * added_stretch

@@ -260,9 +260,12 @@ class Copy(Record):
     stretch: float
     #: The share of that time for which it then waits for its last source. The others have freed their links.
     late_ratio: float
-    #: Both are means over the bytes of its present transfer. These values apply to the bytes that it has left.
+    #: The factor by which clients lengthen ``min_ns``; at least ``stretch``.
+    limit_stretch: float
+    #: Those three are means over the bytes of its present transfer. These values apply to the bytes that it has left.
     present_stretch: float
     present_late_ratio: float
+    present_limit_stretch: float
     #: The share of the time for which small requests stall it, and the share of its rate that they leave at least.
     stalled_ratio: float
     owed_ratio: float
@@ -443,6 +446,8 @@ class ClientLoad(Record):
     #: The size of such a flow, and what it counts as for the seeks of a disk.
     flow_bytes: float
     seek_streams: float
+    #: The share of their bytes that are reads. A write waits for all its disks, so its bursts on each are shallower.
+    read_ratio: float
 
 
 class LogRow(Record):

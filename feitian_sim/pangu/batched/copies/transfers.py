@@ -477,7 +477,9 @@ def _set_stalls(copies: Copies, copy: Copy, left_ratio: float) -> None:
     """Estimate the present stalls of a copy, and apply them to the share ``left_ratio`` of its reads."""
     former_stretch = copy.present_stretch
     former_late_ratio = copy.present_late_ratio
+    former_limit_stretch = copy.present_limit_stretch
     estimate_stalls(copies, copy)
+    copy.limit_stretch += left_ratio * (copy.present_limit_stretch - former_limit_stretch)
     copy.late_ratio += left_ratio * (copy.present_late_ratio - former_late_ratio)
     if copy.present_stretch == former_stretch:
         return
@@ -497,8 +499,8 @@ def update_stalls(copies: Copies, copy: Copy) -> None:
         return
     now_ns = get_link_time_ns(copies)
     # What its rate limit has left, or else its slowest leg.
-    limited_ns = copy.transfer_start_ns + _stretch(copy.min_ns, copy.stretch) - now_ns
-    left_ratio = limited_ns / (copy.min_ns * copy.present_stretch)
+    limited_ns = copy.transfer_start_ns + _stretch(copy.min_ns, copy.limit_stretch) - now_ns
+    left_ratio = limited_ns / (copy.min_ns * copy.present_limit_stretch)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.read_leg_count):
         link = copies.links[copies.legs[number].link]
@@ -512,6 +514,8 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     copy.read_leg_count = copy.leg_count
     copy.stretch = 1.0
     copy.present_stretch = 1.0
+    copy.limit_stretch = 1.0
+    copy.present_limit_stretch = 1.0
     copy.late_ratio = 0.0
     copy.present_late_ratio = 0.0
     if len(copies.clients):
@@ -627,7 +631,7 @@ def estimate_moving_ns(copies: Copies, copy: Copy, number: int) -> int:
 
 def estimate_path_ns(copies: Copies, copy: Copy, source: int) -> int:
     """Return the time in which all rounds of a copy read the piece ``source``, if nothing changes."""
-    path_ns = _stretch(copy.min_ns, copy.stretch)
+    path_ns = _stretch(copy.min_ns, copy.limit_stretch)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.read_leg_count):
         if copies.legs[number].side in (source, TARGET):
@@ -642,7 +646,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     """
     if copy.phase == FAILING:
         return copy.transfer_end_ns
-    transfer_ns = 0 if copy.phase == WRITING else _stretch(copy.min_ns, copy.stretch)
+    transfer_ns = 0 if copy.phase == WRITING else _stretch(copy.min_ns, copy.limit_stretch)
     first = get_first_leg(copies, copy)
     target_ns = 0
     for number in range(first, first + copy.leg_count):

@@ -208,6 +208,8 @@ class MeanLoad:
             clients = self._cell.scheduler.copies.clients
             clients["flow_bytes"] = _sum_in_order(shares * [demand.piece_bytes for demand in active])
             clients["seek_streams"] = _sum_in_order(shares * streams)
+            has_read_flows = [demand.is_read and not demand.is_inline for demand in active]
+            clients["read_ratio"] = _sum_in_order(shares * has_read_flows) / (self._flow_share or 1.0)
         self._cell.scheduler.set_available(self._update_shares())
 
     def estimate_offered_ratio(self, demands: Sequence[Demand]) -> float:
