@@ -60,7 +60,6 @@ def test_the_models_agree_on_copies_that_are_single_accesses(size: str, file_siz
 
 
 @pytest.mark.release
-@pytest.mark.xfail(strict=True, reason="the batched repair is twice as fast: see docs/explanation/accuracy.md")
 def test_a_deep_queue_of_reads_crowds_copies_out():
     readers = "load=[{kind: read, read_size: 1MiB, clients: 48, start: 2s, stop: 20s}]"
     settings = (readers, "cluster.racks=7", "pangu.dataset.bytes=2GiB", "duration=30s")
