@@ -240,6 +240,13 @@ def test_a_copy_at_its_rate_limit_cannot_make_up_for_large_reads():
     assert measure_mean(REPAIR_S, "reads-as-large-as-copies") == pytest.approx(explicit_s, rel=0.15)
 
 
+def test_large_replicated_writes_slow_a_repair_as_much_in_both_models():
+    """A write waits for all its disks, so its bursts slow a copy less than those of reads (``ClientLoad.read_ratio``)."""
+    writers = "load=[{kind: write, file_size: 64MiB, start: 8s, stop: 200s, clients: 16}]"
+    explicit_s = measure_mean(REPAIR_S, "reads-as-large-as-copies", writers, "pangu.model=explicit", seeds=1)
+    assert measure_mean(REPAIR_S, "reads-as-large-as-copies", writers, seeds=1) == pytest.approx(explicit_s, rel=0.15)
+
+
 @pytest.mark.release
 @pytest.mark.xfail(strict=True, reason="the batched repair is a fifth too short: see docs/explanation/accuracy.md")
 def test_two_closed_readers_on_each_disk_slow_a_repair_as_much_in_both_models():
