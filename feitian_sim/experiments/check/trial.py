@@ -25,6 +25,7 @@ from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.custom import FaultReference
 from feitian_sim.faults.kinds.random_delays import draw_delays
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets
+from feitian_sim.faults.swarm.long_delays import draw_long_delays
 from feitian_sim.faults.swarm.swarm import (
     PROFILES,
     draw_core,
@@ -233,6 +234,8 @@ class TrialGenerator:
         faults = [] if is_aimed else draw_faults(self.profile, self.targets, create_stream, until_ns)
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(create_stream("delays"), self.targets, until_ns))
+        if "delay" in PROFILES[self.profile].on:
+            faults += draw_long_delays(FaultSampler(create_stream("long delays"), self.targets, until_ns), until_ns)
         if self.profile != "none":
             faults += self._draw_quorum_splits(create_stream("quorums"))
         if self.check.keep_faults:
