@@ -176,15 +176,26 @@ class Owner:
         if not self.alive:
             return None
         process = simpy.Process(self._sim, self._drive(generator))
+        self._track(process)
+        return process
+
+    def adopt(self, process: simpy.Process) -> None:
+        """Make a SimPy process that has not started yet one of this living owner, as if :meth:`process` had made it."""
+        process.env = self._sim
+        process._generator = self._drive(process._generator)
+        self._track(process)
+
+    def _track(self, process: simpy.Process) -> None:
         if len(self._processes) >= self._max_processes:
             self._processes = [other for other in self._processes if other.is_alive]
             self._max_processes = 2 * len(self._processes) + _ENDED_PROCESSES
         self._processes.append(process)
-        return process
 
     def _drive(self, generator: ProcessGenerator) -> ProcessGenerator:
         """Drive ``generator``, record the resources that it requests, and end it if its owner died while it ran."""
         try:
+            if self.deferred is not None:
+                yield from self._wait_until_resumed()
             event = next(generator)
             while True:
                 if not self.alive:

@@ -64,7 +64,7 @@ BANDWIDTH_UNITS: dict[str, int] = {
 
 _NUMBER = r"(?P<number>[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:[eE][+-]?\d+)?)"
 _QUANTITY = re.compile(rf"^\s*{_NUMBER}\s*(?P<unit>[A-Za-zµ/]*)\s*$")
-_DURATION_PART = re.compile(r"(?P<number>\d+(?:\.\d+)?)\s*(?P<unit>[A-Za-zµ]+)\s*")
+_DURATION_PART = re.compile(r"(?P<number>\d+(?:\.\d+)?(?:[eE](?:-\d{1,3}|\+?\d{1,2}))?)\s*(?P<unit>[A-Za-zµ]+)\s*")
 _BITS_OR_BYTES = re.compile(
     r"^(?P<prefix>([kmgtp]i?)?)((?P<byte>bytes?|(?-i:B)(?!it))|bits?|b)(/s|ps|/sec)?$", re.IGNORECASE
 )
@@ -73,11 +73,29 @@ _FREQUENCY = re.compile(rf"^\s*{_NUMBER}\s*(?P<percent>%?)\s*/\s*(?P<unit>[A-Za-
 
 def parse_duration(text: str) -> int:
     """Parse a duration such as ``"1h30m"`` into nanoseconds. Raises ValueError with a suggested fix."""
-    stripped = text.strip().replace("µs", "us")
+    if text.lstrip().startswith("-"):
+        raise ValueError(f"a time cannot be negative: {text!r}")
+    return _require_whole(_parse_magnitude_ns(text), text, "nanoseconds")
+
+
+def parse_computed_duration(text: str) -> int:
+    """Parse a duration that a program has formatted from a float, and round it to nanoseconds. Raises ValueError.
+
+    A positive duration is at least 1 ns, so that a loop that waits for the rest of a time ends. A negative one that
+    rounds to 0, such as ``-0.0s``, is the noise of floats.
+    """
+    magnitude_ns = _parse_magnitude_ns(text)
+    if not text.lstrip().startswith("-"):
+        return max(round(magnitude_ns), 1) if magnitude_ns else 0
+    if round(magnitude_ns):
+        raise ValueError(f"a time cannot be negative: {text!r}")
+    return 0
+
+
+def _parse_magnitude_ns(text: str) -> Decimal:
+    stripped = text.strip().replace("µs", "us").removeprefix("-")
     total = Decimal(0)
     position = 0
-    if stripped.startswith("-"):
-        raise ValueError(f"a time cannot be negative: {text!r}")
     while position < len(stripped):
         part = _DURATION_PART.match(stripped, position)
         if part is None or part["unit"] not in DURATION_UNITS:
@@ -86,7 +104,7 @@ def parse_duration(text: str) -> int:
         position = part.end()
     if not stripped:
         raise ValueError("a time cannot be empty: write, for example, 30s or 1h30m")
-    return _require_whole(total, text, "nanoseconds")
+    return total
 
 
 def parse_size(text: str) -> int:
@@ -242,7 +260,7 @@ def _explain_unit_error(text: str, what: str, stripped: str, units: dict[str, in
     match = _QUANTITY.match(stripped)
     if match is not None and not match["unit"]:
         return f"{advise_unit(what, stripped)} (units: {', '.join(units)})"
-    if match is not None:
+    if match is not None and match["unit"] not in units:
         near = [name for name in units if _split_data_unit(name) == _split_data_unit(match["unit"])]
         near += [name for name in units if name.lower() == match["unit"].lower()]
         near += sorted((name for name in units if match["unit"].startswith(name)), key=len, reverse=True)

@@ -14,7 +14,7 @@ from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kernel.components import ACTIVE_SIMULATION
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import require_yield
-from feitian_sim.kernel.units import parse_duration
+from feitian_sim.kernel.units import parse_computed_duration
 from feitian_sim.workloads.facts import CustomLoadStarted, RequestEnded
 from feitian_sim.workloads.paced_config import PacedLoad
 
@@ -53,7 +53,7 @@ class CustomLoad(PacedLoad):
                 "for nanoseconds, as in a Duration field, use sleep_ns"
             )
         try:
-            return self.sleep_ns(parse_duration(duration))
+            return self.sleep_ns(parse_computed_duration(duration))
         except ValueError as error:
             raise PluginError(f"sleep: {error}") from None
 

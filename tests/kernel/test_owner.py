@@ -155,6 +155,21 @@ def test_a_part_that_is_paused_by_itself_sleeps_on_when_the_process_resumes(sim:
     assert log == [25]
 
 
+def test_a_simpy_process_that_is_made_in_a_pause_starts_at_its_end(sim: Simulation):
+    log: list[int] = []
+
+    def note_start():
+        log.append(sim.now)
+        yield sim.timeout(1)
+
+    owner = sim.owner("a")
+    owner.pause()
+    owner.process(note_start())
+    sim.call_later(7, owner.resume)
+    sim.run()
+    assert log == [7]
+
+
 def test_a_part_that_starts_in_a_sleeping_process_sleeps(sim: Simulation):
     log: list[int] = []
     whole = sim.owner("whole")

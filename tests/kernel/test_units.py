@@ -17,10 +17,19 @@ from feitian_sim.kernel import units
         ("0.5s", 500_000_000),
         ("2 min", 120 * 10**9),
         ("1year", units.YEAR),
+        ("1e-05s", 10_000),
+        ("1.5e+03ms", 1_500_000_000),
     ],
 )
 def test_durations(text: str, value: int):
-    assert units.parse_duration(text) == value
+    assert units.parse_duration(text) == units.parse_computed_duration(text) == value
+
+
+@pytest.mark.parametrize(
+    ("text", "value"), [("1.4ns", 1), ("1.6ns", 2), ("1e-300s", 1), ("0.0s", 0), ("-0.0ms", 0), ("-1.1e-16s", 0)]
+)
+def test_computed_durations(text: str, value: int):
+    assert units.parse_computed_duration(text) == value
 
 
 @pytest.mark.parametrize(("text", "value"), [("64MiB", 64 << 20), ("1.5TB", 1_500_000_000_000), ("0B", 0)])
@@ -50,6 +59,9 @@ def test_a_rate_is_read_back_bit_for_bit():
     [
         (units.parse_duration, "30", "such as 30us, 30ms, 30s, 30m or 30h"),
         (units.parse_duration, "-5s", "negative"),
+        (units.parse_duration, "1.5ns", "not a whole number"),
+        (units.parse_duration, "1e999s", "is not a time"),
+        (units.parse_computed_duration, "-1ns", "negative"),
         (units.parse_duration, "5 parsec", "not a unit of time"),
         (units.parse_duration, "5minutes", "did you mean 5min"),
         (units.parse_bandwidth, "10Gbyte/s", "did you mean 10GB/s"),

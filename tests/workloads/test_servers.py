@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from textwrap import dedent, indent
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from click.testing import CliRunner
@@ -17,78 +15,10 @@ from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.hardware.disk.journal import Journal
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
+from tests.support.own_servers import FIRST, SCENARIO, assert_reported, run_ring, write_ring
 from tests.support.paths import REPOSITORY
 
 CHAIN = REPOSITORY / "scenarios/plugins/chain.yaml"
-SCENARIO = """\
-name: own
-duration: 1s
-cluster: {racks: 3, machines_per_rack: 1, machine: {cores: 2, disks: 1, disk: ssd-1tb}, clients: {machines: 1}}
-load:
-  - {kind: "own.py:Own"}
-"""
-#: A ring of three servers. Those with ``first`` and the client run what a test gives them.
-PLUGIN = """\
-from dataclasses import dataclass
-import simpy
-from feitian_sim import CallFailed, Server, handles
-from feitian_sim.operations.controller import Controller
-
-@dataclass
-class Ping:
-    value: object = None
-    wire_bytes: int = 100
-
-@dataclass
-class Other:
-    pass
-
-class Base(Server):
-    def note(self, value):
-        self.shared.setdefault("notes", []).append((round(self.now_s, 2), value))
-
-    def start(self):
-        if self.first:
-            self.process(self.run())
-
-    def run(self):
-        yield self.timeout("0s")
-
-    @handles(Ping)
-    def ping(self, ping):
-        return ping
-
-class Node(Base):
-{server}
-
-class Own(Controller):
-    def setup(self, context):
-        machines = context.datacenter.machines
-        self._ring = [context.server_address(machine, "plugin.node") for machine in machines]
-        for index, machine in enumerate(machines):
-            successor = self._ring[(index + 1) % 3]
-            context.start_server(Node, machine, "plugin.node", first=index == 0, successor=successor, ring=self._ring)
-        self._client = context.create_client(self.name)
-        {setup}
-
-    def run(self):
-        {client}
-"""
-FIRST = "target: {role: plugin.node, machine: r0/m0}"
-
-
-def _write(folder: Path, server: str, *faults: str, setup: str = "", client: str = 'yield self.sleep("0s")') -> Path:
-    (folder / "own.py").write_text(PLUGIN.format(server=indent(dedent(server), "    "), setup=setup, client=client))
-    (folder / "own.yaml").write_text(SCENARIO + f"faults: [{', '.join(faults)}]\n")
-    return folder / "own.yaml"
-
-
-def _run(folder: Path, server: str, *faults: str, **parts: str) -> list[tuple[float, Any]]:
-    """Return what the servers have noted, with the times in seconds."""
-    platform = build(load(_write(folder, server, *faults, **parts)))
-    platform.run()
-    notes: list[tuple[float, Any]] = platform.sim.plugins.shared.get("notes", [])
-    return notes
 
 
 def test_a_client_needs_no_permission_and_servers_call_each_other_in_a_ring(tmp_path):
@@ -100,7 +30,7 @@ def test_a_client_needs_no_permission_and_servers_call_each_other_in_a_ring(tmp_
             return Ping("end")
     """
     client = 'self.shared["notes"].append((yield self._client.call(self._ring[0], Ping(3))).value)'
-    notes = _run(tmp_path, server, setup='self.shared["notes"] = []', client=client)
+    notes = run_ring(tmp_path, server, setup='self.shared["notes"] = []', client=client)
     assert notes == [(0, "r0/m0"), (0, "r1/m0"), (0, "r2/m0"), (0, "r0/m0"), "end"]
 
 
@@ -119,7 +49,7 @@ def test_messages_replies_and_records_are_copies(tmp_path):
             (yield self.read_log())[0].value.append("reader")
             self.note([sent.value, self.shared["kept"].value, (yield self.read_log())[0].value])
     """
-    assert _run(tmp_path, server) == [(0, [[], ["receiver"], ["receiver"]])]
+    assert run_ring(tmp_path, server) == [(0, [[], ["receiver"], ["receiver"]])]
 
 
 def test_operations_take_the_time_of_the_hardware(tmp_path):
@@ -135,7 +65,7 @@ def test_operations_take_the_time_of_the_hardware(tmp_path):
             yield self.read_disk(100_000_000)
             self.note("read")
     """
-    computed_s, received_s, read_s = (time_s for time_s, _ in _run(tmp_path, server))
+    computed_s, received_s, read_s = (time_s for time_s, _ in run_ring(tmp_path, server))
     assert computed_s == 0.2
     assert 0.21 <= received_s <= 0.25
     assert read_s - received_s >= 0.02
@@ -162,7 +92,7 @@ LOGGING = """
     ],
 )
 def test_a_crash_loses_the_object_and_that_of_a_machine_the_unsynced_records(tmp_path, fault, records):
-    notes = _run(tmp_path, LOGGING, f"{{{fault}, at: 100ms, {FIRST}}}")
+    notes = run_ring(tmp_path, LOGGING, f"{{{fault}, at: 100ms, {FIRST}}}")
     assert [value for _, value in notes] == [([], False), (records, False)]
 
 
@@ -183,7 +113,7 @@ def test_the_log_ends_before_a_torn_record_and_can_be_continued(tmp_path, monkey
             self.note((yield self.read_log()))
     """
     torn = "{kind: disk-torn, at: 50ms, target: {disk: r0/m0/d0}}"
-    notes = _run(tmp_path, server, torn, "{kind: rack-power-loss, at: 100ms, duration: 100ms, target: {rack: r0}}")
+    notes = run_ring(tmp_path, server, torn, "{kind: rack-power-loss, at: 100ms, duration: 100ms, target: {rack: r0}}")
     assert [records for _, records in notes[2:]] == [["synced", "intact"], ["synced", "intact", "after"]]
 
 
@@ -206,7 +136,7 @@ def test_the_network_duplicates_one_way_messages_and_only_a_retry_a_call(tmp_pat
                 except CallFailed:
                     yield self.timeout("50ms")
     """
-    handled = [value for _, value in _run(tmp_path, server, f"{{{fault}, at: 50ms, target: {{machine: r1/m0}}}}")]
+    handled = [value for _, value in run_ring(tmp_path, server, f"{{{fault}, at: 50ms, target: {{machine: r1/m0}}}}")]
     assert handled.count("call") == calls
     assert handled.count("one-way") == notifications
 
@@ -219,7 +149,7 @@ def test_a_rejected_write_restarts_the_server(tmp_path):
             yield self.append("record")
             self.note("appended")
     """
-    notes = _run(tmp_path, server, "{kind: disk-readonly, at: 100ms, duration: 200ms, target: {machine: r0/m0}}")
+    notes = run_ring(tmp_path, server, "{kind: disk-readonly, at: 100ms, duration: 200ms, target: {machine: r0/m0}}")
     assert notes == [(0, "started"), (0.3, "started"), (0.5, "appended")]
 
 
@@ -231,7 +161,7 @@ def test_messages_wait_for_the_recovery(tmp_path):
         def ping(self, ping):
             self.note("served")
     """
-    assert _run(tmp_path, server, client="yield self._client.notify(self._ring[1], Ping())") == [(0.3, "served")]
+    assert run_ring(tmp_path, server, client="yield self._client.notify(self._ring[1], Ping())") == [(0.3, "served")]
 
 
 def test_a_pause_stops_timers_and_handlers_until_its_end(tmp_path):
@@ -245,7 +175,7 @@ def test_a_pause_stops_timers_and_handlers_until_its_end(tmp_path):
             self.note("served")
     """
     client = 'yield self.sleep("300ms"); yield self._client.call(self._ring[0], Ping())'
-    notes = _run(tmp_path, server, f"{{kind: process-pause, at: 150ms, duration: 350ms, {FIRST}}}", client=client)
+    notes = run_ring(tmp_path, server, f"{{kind: process-pause, at: 150ms, duration: 350ms, {FIRST}}}", client=client)
     assert sorted(notes) == [(0.1, "tick"), (0.5, "served"), (0.5, "tick"), (0.6, "tick")]
 
 
@@ -267,7 +197,7 @@ def test_a_partition_fails_calls_but_not_a_majority_and_abandoned_calls_do_no_ha
             yield self.timeout("400ms")
             self.note(len((yield self.gather(call_all()))))
     """
-    notes = _run(tmp_path, server, "{kind: network-partition, at: 50ms, duration: 500ms, groups: [[r1/m0]]}")
+    notes = run_ring(tmp_path, server, "{kind: network-partition, at: 50ms, duration: 500ms, groups: [[r1/m0]]}")
     assert notes[:3] == [(0.1, 2), (0.3, 2), (0.5, "deadline")]
     assert notes[3][1] == 3
 
@@ -288,7 +218,7 @@ def test_a_resource_and_a_store_end_with_their_incarnation(tmp_path):
                 self.note(name)
                 yield self.env.timeout("200ms")
     """
-    notes = _run(tmp_path, server, f"{{kind: process-kill, at: 100ms, restart_after: 200ms, {FIRST}}}")
+    notes = run_ring(tmp_path, server, f"{{kind: process-kill, at: 100ms, restart_after: 200ms, {FIRST}}}")
     assert notes == [(0, "holder"), (0.3, "holder"), (0.5, "waiter"), (0.55, "no item")]
 
 
@@ -301,7 +231,7 @@ def test_a_fault_can_target_the_leader_and_one_of_two_servers_on_a_machine(tmp_p
     """
     setup = 'context.start_server(Node, machines[1], "plugin.other", ring=self._ring)'
     fault = "{kind: process-kill, at: 100ms, restart_after: 100ms, target: {leader: plugin.node}}"
-    assert _run(tmp_path, server, fault, setup=setup) == [(0.2, ("r1/m0", True))]
+    assert run_ring(tmp_path, server, fault, setup=setup) == [(0.2, ("r1/m0", True))]
 
 
 @pytest.mark.parametrize(
@@ -332,7 +262,7 @@ def test_a_fault_can_target_the_leader_and_one_of_two_servers_on_a_machine(tmp_p
 )
 def test_a_mistake_in_a_handler_is_reported_with_its_line(tmp_path, statement, message):
     server = f"def ping(self, ping):\n    {statement}  # here\n    yield self.timeout('1ms')"
-    _assert_reported(tmp_path, server, message)
+    assert_reported(tmp_path, server, message)
 
 
 @pytest.mark.parametrize(
@@ -350,7 +280,7 @@ def test_a_mistake_in_a_handler_is_reported_with_its_line(tmp_path, statement, m
     ],
 )
 def test_a_mistake_in_a_class_is_reported_with_its_line(tmp_path, server, message):
-    _assert_reported(tmp_path, server, message)
+    assert_reported(tmp_path, server, message)
 
 
 @pytest.mark.parametrize(
@@ -363,17 +293,7 @@ def test_a_mistake_in_a_class_is_reported_with_its_line(tmp_path, server, messag
     ],
 )
 def test_a_mistake_in_setup_is_reported_with_its_line(tmp_path, setup, message):
-    _assert_reported(tmp_path, "pass", message, setup=f"{setup}  # here")
-
-
-def _assert_reported(folder: Path, server: str, message: str, setup: str = "") -> None:
-    with pytest.raises((ScenarioError, feitian_sim.InvariantError)) as caught:
-        _run(folder, server, setup=setup, client="yield self._client.call(self._ring[0], Ping())")
-    lines = (folder / "own.py").read_text().splitlines()
-    line = next(number for number, text in enumerate(lines, 1) if text.endswith("# here"))
-    assert f"own.py:{line}" in str(caught.value)
-    assert message in str(caught.value)
-    assert "mend the file" not in str(caught.value)
+    assert_reported(tmp_path, "pass", message, setup=f"{setup}  # here")
 
 
 @pytest.mark.parametrize(
@@ -386,13 +306,13 @@ def _assert_reported(folder: Path, server: str, message: str, setup: str = "") -
 )
 def test_a_fault_must_name_a_role_and_a_message_that_a_server_has(tmp_path, keys, message):
     with pytest.raises(ScenarioError, match=rf"own\.yaml:6.*{message}"):
-        _run(tmp_path, "pass", f"{{kind: process-kill, {keys}}}")
+        run_ring(tmp_path, "pass", f"{{kind: process-kill, {keys}}}")
 
 
 @pytest.mark.slow
 def test_the_batched_model_rejects_servers(tmp_path):
     with pytest.raises(ScenarioError, match=r"start_server.*pangu.model: explicit"):
-        build(load(_write(tmp_path, "pass"), ["pangu.model=batched"]))
+        build(load(write_ring(tmp_path, "pass"), ["pangu.model=batched"]))
 
 
 @pytest.mark.slow
@@ -424,7 +344,7 @@ def test_the_profile_amnesia_restarts_the_servers(tmp_path):
             self.note("started")
             assert len(self.shared["notes"]) < 10, "restarted often"
     """
-    assert "restarted often" in _check(_write(tmp_path, server), "amnesia")
+    assert "restarted often" in _check(write_ring(tmp_path, server), "amnesia")
 
 
 @pytest.mark.slow
@@ -437,7 +357,7 @@ def test_a_check_warns_of_a_profile_without_targets(tmp_path, profile, warns):
 
 @pytest.mark.slow
 def test_the_summary_of_a_check_says_what_it_does_not_count(tmp_path):
-    output = _check(_write(tmp_path, "pass"), "network")
+    output = _check(write_ring(tmp_path, "pass"), "network")
     assert "your assertions" in output
     assert "not of your servers" in output
 

@@ -8,22 +8,24 @@ from inspect import isgenerator
 from typing import Any, NoReturn
 
 import simpy
+from simpy.events import NORMAL, EventPriority, Initialize
 
 from feitian_sim.kernel import Owner, SimulatedError, Simulation, Steps
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import require_yield
-from feitian_sim.kernel.units import parse_duration
+from feitian_sim.kernel.tracing.event_names import find_waiter
+from feitian_sim.kernel.units import parse_computed_duration
 
 
 def read_duration_ns(duration: object, method: str) -> int:
-    """Convert a user's duration, such as ``"50ms"``, to nanoseconds. Raises PluginError for anything else."""
+    """Convert a user's duration, such as ``"50ms"``, to whole nanoseconds. Raises PluginError for anything else."""
     if not isinstance(duration, str):
         raise PluginError(
             f'{method} takes a time with a unit, such as "50ms", not {duration!r}; '
             'for a computed time, write f"{milliseconds}ms"'
         )
     try:
-        return parse_duration(duration)
+        return parse_computed_duration(duration)
     except ValueError as error:
         raise PluginError(f"{method}: {error}") from None
 
@@ -83,6 +85,19 @@ class ProcessEnvironment:
 
     def __hash__(self) -> int:
         return hash(self._sim)
+
+    def schedule(self, event: simpy.Event, priority: EventPriority = NORMAL, delay: float = 0) -> None:
+        """Queue an event of one of SimPy's own classes, such as the start of a ``simpy.Process``."""
+        if delay or isinstance(event, simpy.Timeout):
+            raise PluginError(
+                f'the delay {delay!r} has no unit, and simpy.Timeout takes none: write self.timeout("50ms"), or '
+                'self.timeout(f"{seconds}s") for a computed time'
+            )
+        if isinstance(event, Initialize):
+            if not self._owner.alive:
+                return
+            self._owner.adopt(find_waiter(event.callbacks))
+        self._sim.schedule(event, priority)
 
     def timeout(self, duration: str, value: object = None) -> simpy.Event:
         """Return an event that is triggered with ``value`` after ``duration``."""

@@ -17,6 +17,7 @@ from feitian_sim.kuafu.facts import LeadershipAssigned, ProcessChanged
 from feitian_sim.kuafu.messages import wire_bytes
 from feitian_sim.workloads.servers.client import Client
 from feitian_sim.workloads.servers.events import LocalOperation, read_duration_ns
+from feitian_sim.workloads.servers.flushes import SharedFlushes
 from feitian_sim.workloads.servers.messages import Directory, copy_value, read_size_bytes
 
 
@@ -44,6 +45,7 @@ class Server(Client):
         if disk is not None:
             journal = disk.journal(name)
             journal.truncate()
+            self.__flushes = SharedFlushes(journal, endpoint.owner)
             if lost_count := journal.take_dropped_count():
                 self.__sim.trace(ProcessChanged, self.address, f"{pluralize(lost_count, 'unsynced record')} lost")
 
@@ -92,10 +94,14 @@ class Server(Client):
         return done
 
     def sync(self) -> Event:
-        """Yield this to make all records durable that were appended before. If that fails, the server crashes."""
+        """Yield this to make all records durable that were appended before. If that fails, the server crashes.
+
+        Concurrent syncs share a flush of the disk.
+        """
         require_yield(sys._getframe(1), "sync")
+        self.__require_disk()
         done = LocalOperation(self.__sim, "sync")
-        self.__require_disk().journal(self.__log_name).sync(self.__owner, done.succeed)
+        self.__flushes.sync(done.succeed)
         return done
 
     def read_log(self) -> Event:
