@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Iterator, Mapping
-from itertools import chain
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import chain, islice, product
 from typing import Any
 
 from pydantic import ValidationError
@@ -15,7 +16,7 @@ from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario, build_partial_scenario
-from feitian_sim.scenario.source.fragments import SECTIONS
+from feitian_sim.scenario.source.fragments import SECTIONS, VARIANT
 from feitian_sim.scenario.source.overrides import order_settings, parse_key_path, put
 from feitian_sim.scenario.source.yaml_nodes import Source
 
@@ -23,6 +24,10 @@ from feitian_sim.scenario.source.yaml_nodes import Source
 _VALUES_TRIED = 64
 #: The keys that are the same at all points of a study.
 _FIXED_KEYS = frozenset({"sweep", "extends", "name", "seed", "runs", *SECTIONS.values()})
+
+type _Settings = Sequence[tuple[KeyPath, Any]]
+#: What each value of an axis sets, by the name of the value in a message.
+type _Axis = Mapping[str, _Settings]
 
 
 def check_axes(partial_scenario: PartialScenario) -> Iterator[Problem]:
@@ -51,25 +56,68 @@ def check_axes(partial_scenario: PartialScenario) -> Iterator[Problem]:
 
 
 def _check_fragment(partial_scenario: PartialScenario, at: KeyPath, fragment: Mapping[str, Any]) -> Iterator[Problem]:
-    settings = []
-    for key, value in fragment.items():
+    for key in fragment:
         path = parse_key_path(key)
         if path is None or path[0] in _FIXED_KEYS:
             message = f"{key!r} is not a key that can vary: write one such as pangu.placement or faults"
             yield partial_scenario.create_problem((*at, key), message, at_key=True)
-        else:
-            settings.append((path, copy.deepcopy(value)))
+
+    def check(earlier: _Settings) -> Iterator[Problem]:
+        try:
+            problems = _list_problems(partial_scenario, [*earlier, *_list_settings(fragment)])
+        except ScenarioProblems as error:
+            problems = list(error.problems)
+        for problem in problems:
+            yield partial_scenario.create_problem(at, problem.message)
+
+    is_variant = at[0] == SECTIONS[VARIANT]
+    yield from _check_after([] if is_variant else _list_earlier_axes(partial_scenario.scenario, ()), check)
+
+
+def _list_settings(fragment: Mapping[str, Any]) -> _Settings:
+    paths = ((parse_key_path(key), value) for key, value in fragment.items())
+    return [(path, value) for path, value in paths if path is not None and path[0] not in _FIXED_KEYS]
+
+
+def _list_problems(partial_scenario: PartialScenario, settings: _Settings) -> list[Problem]:
+    """Return the problems of the scenario with these settings. Raises ScenarioProblems if one cannot be applied."""
     model = type(partial_scenario.scenario)
     source = partial_scenario.source
     trial = Source(copy.deepcopy(source.data), dict(source.keys), dict(source.values))
-    try:
-        for path, value in order_settings(settings):
-            put(trial, path, value, model)
-        problems = list(build_partial_scenario(trial, model)[1])
-    except ScenarioProblems as error:
-        problems = list(error.problems)
-    for problem in problems:
-        yield partial_scenario.create_problem(at, problem.message)
+    trial.data.pop("sweep", None)
+    for path, value in order_settings(settings):
+        put(trial, path, copy.deepcopy(value), model)
+    return list(build_partial_scenario(trial, model)[1])
+
+
+def _list_earlier_axes(scenario: Scenario, path: KeyPath) -> list[_Axis]:
+    """Return the axes that a study applies before the one at ``path``, and that may define what it reaches into."""
+    axes = [{f"variant {name!r}": _list_settings(fragment) for name, fragment in scenario.variants.items()}]
+    for key, values in scenario.sweep.items():
+        outer = parse_key_path(key)
+        if outer == path:
+            break
+        if outer is not None and outer == path[: len(outer)]:
+            axes.append({f"value {number} of the axis {key}": [(outer, value)] for number, value in enumerate(values, 1)})
+    return [axis for axis in axes if axis]
+
+
+def _check_after(axes: Sequence[_Axis], check: Callable[[_Settings], Iterable[Problem]]) -> Iterator[Problem]:
+    """Yield nothing if ``check`` passes on the scenario as it is written; else its problems at the points of ``axes``.
+
+    A problem that only some points have names the first of them.
+    """
+    problems = list(check([]))
+    if not problems or not axes:
+        yield from problems
+        return
+    points = list(islice(product(*(axis.items() for axis in axes)), _VALUES_TRIED))
+    titles: dict[Problem, list[str]] = {}
+    for point in points:
+        for problem in dict.fromkeys(check([setting for _, settings in point for setting in settings])):
+            titles.setdefault(problem, []).append(", ".join(title for title, _ in point))
+    for problem, found in titles.items():
+        yield problem if len(found) == len(points) else replace(problem, message=f"{found[0]}: {problem.message}")
 
 
 def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
@@ -137,24 +185,22 @@ def _check_expected_failures(partial_scenario: PartialScenario) -> Iterator[Prob
 def _check_axis(
     partial_scenario: PartialScenario, section: tuple[str, ...], key: str, values: tuple[Any, ...]
 ) -> Iterator[Problem]:
-    path, model = parse_key_path(key), type(partial_scenario.scenario)
+    path = parse_key_path(key)
     assert path is not None, key
-    seen: set[str] = set()
-    for index, value in enumerate(values[:_VALUES_TRIED]):
-        trial = Source(
-            copy.deepcopy(partial_scenario.source.data),
-            dict(partial_scenario.source.keys),
-            dict(partial_scenario.source.values),
-        )
-        trial.data.pop("sweep", None)
-        try:
-            put(trial, path, copy.deepcopy(value), model)
-        except ScenarioProblems as error:
-            yield partial_scenario.create_problem((*section, key), error.problems[0].message, at_key=True)
-            return
-        for problem in build_partial_scenario(trial, model)[1]:
-            about_key = problem.message.startswith("unknown key")
-            if problem.message not in seen:
-                seen.add(problem.message)
-                at: tuple[str | int, ...] = (*section, key) if about_key else (*section, key, index)
-                yield partial_scenario.create_problem(at, problem.message, at_key=about_key)
+
+    def check(earlier: _Settings) -> Iterator[Problem]:
+        seen: set[str] = set()
+        for index, value in enumerate(values[:_VALUES_TRIED]):
+            try:
+                problems = _list_problems(partial_scenario, [*earlier, (path, value)])
+            except ScenarioProblems as error:
+                yield partial_scenario.create_problem((*section, key), error.problems[0].message, at_key=True)
+                return
+            for problem in problems:
+                about_key = problem.message.startswith("unknown key")
+                if problem.message not in seen:
+                    seen.add(problem.message)
+                    at: tuple[str | int, ...] = (*section, key) if about_key else (*section, key, index)
+                    yield partial_scenario.create_problem(at, problem.message, at_key=about_key)
+
+    return _check_after(_list_earlier_axes(partial_scenario.scenario, path), check)
