@@ -71,8 +71,8 @@ class SeverityDrawn(Fact):
 class Deviation(Fact):
     """A fault affected one message: the ``number``-th from ``source`` to ``target``, counted from 0.
 
-    ``effect`` is lose, delay, duplicate or corrupt. ``delay_ns`` is how much later the message, or its copy, arrives. A
-    ``network-message`` fault with these values affects the same message in the same way.
+    ``effect`` is lose, delay, reorder, duplicate or corrupt. ``delay_ns`` is how much later the message, or its copy,
+    arrives. A ``network-message`` fault with these values affects the same message in the same way.
     """
 
     fault: str

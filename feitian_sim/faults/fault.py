@@ -292,7 +292,12 @@ class Fault(StrictModel):
 
     @property
     def affects_messages(self) -> bool:
-        """Whether the fault targets individual messages, so that every message must be simulated and numbered."""
+        """Whether the fault targets individual messages, so that every message must be simulated from its start on."""
+        return False
+
+    @property
+    def names_messages(self) -> bool:
+        """Whether the fault needs the numbers of messages, so that every message of the run must be simulated."""
         return False
 
     def with_peers(self, names: tuple[str, ...], context: FaultContext) -> tuple[str, ...]:

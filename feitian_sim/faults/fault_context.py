@@ -13,7 +13,6 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.overlapping_faults import Holds, Stack
 from feitian_sim.hardware import Daemon, DataCenter, Disk, Machine
 from feitian_sim.kernel import Simulation, noop
-from feitian_sim.kuafu.call import Request
 from feitian_sim.kuafu.rpc import Kuafu
 
 Undo = Callable[[], None]
@@ -64,12 +63,12 @@ class FaultContext:
     clock_drifts: Stack[int] = field(default_factory=Stack)
     #: The time at which each frozen clock stopped.
     clocks_stood_ns: dict[str, int] = field(default_factory=dict)
-    #: Stalled calls, in order: by the server's machine, then by the caller's incarnation and the server's address.
-    stalled_calls: dict[str, dict[tuple[int, str], list[Request]]] = field(default_factory=dict)
     #: Of the faults that wait for something to hit, by identity and reason: whether each injection has.
     _hit_checks: dict[tuple[str, str], list[Callable[[], object]]] = field(default_factory=dict)
     #: Injects faults into single messages, in a run in which they are numbered.
     injector: FaultyMessages | None = None
+    #: Whether the injector also applies the losses and delays that affect all messages of a link.
+    names_messages: bool = False
     #: The fault that is being injected at this moment: its identity in facts.
     injecting: str = ""
     #: Ends the injection that is being made at this moment. A fault that finishes by itself keeps it, to call it later.

@@ -72,6 +72,7 @@ class Injection:
         return stream.at(number)
 
 
+_DELAYING = ("delay", "reorder")
 _NO_INJECTIONS: Mapping[tuple[str, str], Injection] = {}
 
 
@@ -135,8 +136,8 @@ class FaultyMessages:
         copies = [e.delay_ns for e in effects if e.effect == "duplicate"] if not lost and not corrupt else []
         if self._sim.facts.wants(Deviation):
             self._emit(sender, other, number, effects, "lose" if lost else "corrupt" if corrupt else "duplicate")
-        delay_ns = sum(effect.delay_ns for effect in effects if effect.effect == "delay")
-        return MessageFault(lost, corrupt, delay_ns, tuple(copies))
+        delay_ns = sum(effect.delay_ns for effect in effects if effect.effect in _DELAYING)
+        return MessageFault(lost, corrupt, delay_ns, tuple(copies), "reorder" in kinds)
 
     def _draw_effects(self, pair: str, number: int, path: tuple[int, ...]) -> list[Effect]:
         effects: list[Effect] = []
@@ -150,7 +151,7 @@ class FaultyMessages:
     def _emit(self, source: str, target: str, number: int, effects: list[Effect], strongest: str) -> None:
         """Emit a ``Deviation`` fact for each delay and for each effect of the kind ``strongest``."""
         for effect in effects:
-            if effect.effect == strongest or (effect.effect == "delay" and effect.delay_ns):
+            if effect.effect == strongest or (effect.effect in _DELAYING and effect.delay_ns):
                 self._sim.emit(Deviation(effect.fault, source, target, number, effect.effect, effect.delay_ns))
 
     def _emit_named(self, effects: list[Effect], message: str) -> None:

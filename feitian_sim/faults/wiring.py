@@ -48,14 +48,16 @@ def install(
     standbys: Mapping[str, Callable[[], Collection[str]]] | None = None,
     kuafu: Kuafu | None = None,
     guest_finders: GuestFinders | None = None,
+    is_checked: bool = False,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
     ``daemons`` is read again at each injection, so it may grow. Trace rows after ``duration_ns``, the end of the run,
     count as dropped. ``leaders`` returns the leader's machine for each role that elects one. Per-message faults need
-    every message to be simulated, so they turn off elision (the skipping of predictable heartbeats). If they all end by
-    ``explicit_until_ns``, elision resumes then; with ``margin_ns``, it is off only during each fault and that margin
-    around it.
+    every message to be simulated, so the first that starts turns off elision (the skipping of predictable heartbeats).
+    If one of them names messages, or if a check may do so later (``is_checked``), it is off from the start of the run. If
+    they then all end by ``explicit_until_ns``, elision resumes; with ``margin_ns``, it is off only during each fault and
+    that margin around it.
     """
     context = FaultContext(
         sim,
@@ -70,9 +72,11 @@ def install(
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.install_injector(injector, -1)
-        for from_ns, until_ns in _list_explicit_spans(faults, explicit_until_ns, margin_ns):
+        context.names_messages = is_checked or any(fault.names_messages for fault in faults)
+        spans = _list_explicit_spans(faults, explicit_until_ns, margin_ns) if context.names_messages else []
+        for from_ns, until_ns in spans:
             if from_ns:
-                sim.call_at(from_ns, _end_elision, datacenter, injector, until_ns)
+                sim.call_at(from_ns, datacenter.end_elision, injector, until_ns)
             else:
                 datacenter.network.install_injector(injector, until_ns)
     installed: list[InstalledFault] = []
@@ -113,11 +117,6 @@ def _find_explicit_span(fault: Fault) -> tuple[int, float]:
     if fault.at is None or fault.jitter or not isinstance(lasting, Constant):
         return 0, math.inf
     return fault.at, fault.at + lasting.value
-
-
-def _end_elision(datacenter: DataCenter, injector: FaultyMessages, until_ns: float) -> None:
-    datacenter.network.install_injector(injector, until_ns)
-    datacenter.announce_change()
 
 
 class InstalledFault:

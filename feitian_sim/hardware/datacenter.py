@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import groupby
 
@@ -21,6 +22,7 @@ from feitian_sim.hardware.inventory import Kind
 from feitian_sim.hardware.location import CLIENT_RACK
 from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
 from feitian_sim.hardware.machine_use import MachineUseSampling
+from feitian_sim.hardware.network.message_faults import MessageInjector
 from feitian_sim.hardware.network.network import Network
 from feitian_sim.hardware.network.transfer_meter import TransferMeter
 from feitian_sim.hardware.power.energy import EnergyAccount
@@ -167,6 +169,11 @@ class DataCenter:
         self.network.recheck()
         for listener in list(self._listeners):
             listener(machine)
+
+    def end_elision(self, injector: MessageInjector, until_ns: float = math.inf) -> None:
+        """Simulate every message from now until ``until_ns``, so that ``injector`` can affect each."""
+        self.network.install_injector(injector, until_ns)
+        self.announce_change()
 
     def emit_failure_domains(self) -> None:
         """Publish the unknown racks and the zones, if there are any; called once, at the start of a run."""

@@ -19,8 +19,9 @@ Every call ends exactly once, with a reply or with one of these errors:
 Transport (K4): each machine has one proxy, which its processes reach over a Unix socket. Two proxies share one TCP
 connection, opened on first use, closed when idle and reopened after a break. The cost of a message is the socket, the
 sending proxy's thread, the network (propagation, transmission, queueing, jitter), the receiving proxy's thread and the
-socket there. Lost messages are retransmitted. A message that has left its process is on the wire: the death of the sender
-does not cancel it. A process that dies loses its endpoint, its pending calls and their callbacks.
+socket there. Each direction of a connection is one ordered stream, whose losses are repaired (:mod:`.connection`);
+datagrams need no connection (:mod:`.datagrams`). A message that has left its process is on the wire: neither its timeout
+nor the death of the sender cancels it. A process that dies loses its endpoint, its pending calls and their callbacks.
 
 Flow control (K7): each end of a connection has a window of credits. A request holds its credits until it is answered, so
 no receiver is flooded. Requests without credit wait in a fair queue. A process that holds too many unanswered requests

@@ -3,6 +3,9 @@
 Proxies carry envelopes for processes. A :class:`Request` is answered by a :class:`Response`; a request with number 0 is a
 note, a one-way message without an answer.
 
+Timeouts are relative, as in gRPC. A request carries what is left of its timeout when it leaves the caller's machine, and
+the server starts to count when it reads the request. The server never learns that the caller has given up.
+
 A call's timeout is a deadline, unless its message has a true attribute ``has_idle_timeout``. Then it bounds the silence,
 like the timeout of a socket: it does not expire while the request or the answer is being transmitted, and starts again
 when the request has arrived. A transfer that is retried until it succeeds needs this, or a slow link would stop it.
@@ -145,13 +148,14 @@ class PendingCall:
 class Once(NamedTuple):
     """Request id of an at-most-once call: the caller's globally unique identity and a number.
 
-    ``again``: whether this is a retry. ``incarnation``: the id of the server process as the caller knew it at the first
-    attempt (it changes on restart); 0 if unknown.
+    ``oldest_open``: the caller has ended all its calls with a lower number. ``again``: whether this is a retry.
+    ``incarnation``: the id of the server process as the caller knew it at the first attempt (it changes on restart); 0 if
+    unknown.
     """
 
     caller: str
     number: int
-    until_ns: int
+    oldest_open: int
     again: bool
     incarnation: int
 
@@ -160,8 +164,8 @@ class Request:
     """A request in transit to the server. Number 0 marks a note, a one-way message without an answer.
 
     ``end``: the sending connection end. ``account``: the flow-control account charged for the request. ``sequence``: its
-    position in the stream, assigned on first transmission if per-message faults are injected. ``arrived_ns``: arrival
-    time at the server if usage accounting is on, otherwise -1.
+    position in the stream; 0 if it has none. ``arrived_ns``: arrival time at the server if usage accounting is on,
+    otherwise -1.
     """
 
     __slots__ = (
@@ -178,6 +182,7 @@ class Request:
         "sequence",
         "size_bytes",
         "stage",
+        "timeout_ns",
         "tries",
     )
 
@@ -189,7 +194,8 @@ class Request:
         number: int,
         message: Any,
         size_bytes: int,
-        deadline_ns: int,
+        now_ns: int,
+        timeout_ns: int,
         capability: object | None,
         once: Once | None = None,
     ) -> None:
@@ -199,15 +205,31 @@ class Request:
         self.number = number
         self.message = message
         self.size_bytes = size_bytes
-        #: Time at which the caller gives up.
-        self.deadline_ns = deadline_ns
+        self.timeout_ns = timeout_ns
+        #: When the timeout ends: for the caller at first, and for the server once it has read the request.
+        self.deadline_ns = now_ns + timeout_ns
         self.capability = capability
         self.once = once
         self.account: Credits
         self.arrived_ns = -1
-        self.sequence: int
+        self.sequence = 0
         self.stage: Stage = "queued"
         self.tries = 0
+
+    @property
+    def request(self) -> Request:
+        """Itself, so that every envelope names the request to which it belongs."""
+        return self
+
+    @property
+    def has_idle_timeout(self) -> bool:
+        """Whether its timeout bounds the silence, and not the whole call."""
+        return getattr(self.message, "has_idle_timeout", False)
+
+    def deduct_wait(self) -> None:
+        """Shorten the timeout by the wait for the connection or for credit, which the caller's machine can measure."""
+        if not (self.has_idle_timeout and self.number in self.caller.calls):
+            self.timeout_ns = max(0, self.deadline_ns - self.caller.now_ns)
 
     def restart_idle_timeout(self) -> None:
         """Record that it has reached the server's proxy or process, if its call has an idle timeout."""
@@ -245,7 +267,7 @@ class Response:
         self, request: Request, message: Any, error: CallError | None, size_bytes: int, incarnation: int = 0
     ) -> None:
         self.request = request
-        self.sequence: int
+        self.sequence = 0
         self.message = message
         self.error = error
         self.size_bytes = self.credit_bytes = size_bytes
@@ -295,12 +317,12 @@ class IncomingCall:
 
     @property
     def deadline_ns(self) -> int:
-        """Time at which the caller gives up. Downstream calls for this request need no later deadline."""
+        """When the timeout ends, counted from the reading of the request. Downstream calls need no later deadline."""
         return self.request.deadline_ns
 
     @property
     def has_expired(self) -> bool:
-        """Whether the caller has given up."""
+        """Whether the timeout has ended at this server. The caller may have given up long before: this is no fence."""
         return self.request.deadline_ns <= self.server.sim.now
 
     def is_behind_bulk(self, silence_ns: int) -> bool:
@@ -309,7 +331,7 @@ class IncomingCall:
         return end.account_of(self.request, bulk=True).transit > 0 and end.is_acknowledging(silence_ns)
 
     def expire(self) -> None:
-        """End the call without a reply, because the caller's deadline passed while it was queued."""
+        """End the call without a reply, because its timeout has ended while it was queued."""
         self.server.expire(self)
 
     def shed(self) -> None:

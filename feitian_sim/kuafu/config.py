@@ -105,8 +105,8 @@ class KuafuConfig(StrictModel):
     retransmit: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
         default=mark_as_text("200ms"),
         gt=0,
-        description="A message lost on the way is sent again after this, then after twice as long and so on, in time "
-        "units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
+        description="A lost message that no later one reveals is sent again after this, then after twice as long and so "
+        "on, in time units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
     )
     retry: RetryConfig = Field(default_factory=RetryConfig, description="How failed calls to services are sent again.")
     keepalive: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(

@@ -1,21 +1,21 @@
 """A connection: the TCP stream between two proxies, shared by all processes of both machines.
 
 Each end sends through its machine's proxy (threads that encode), the network, and the other proxy (threads that
-decode). A lost message is sent again, with a pause that doubles each time, until the other end is considered gone.
+decode). Each direction is one ordered stream of calls, replies and notes: a message that arrives early waits for the
+missing ones before it, which :mod:`.loss_recovery` repeats. Bulk messages travel beside the stream.
+
 Each end has one account of credits for each method that it calls, refilled by the answers, and one account for its own
-answers, refilled as they arrive. So an answer never waits for a request. Messages without credit wait in a fair queue.
+answers, refilled as they arrive. So an answer never waits for a request. Messages without credit wait in a fair queue,
+and get their place in the stream when they leave it.
 
 Each process that uses a connection proves its identity once. If the connection is closed because it was idle, both
 proxies keep its session: the next connection between them has the same challenge, and neither re-signs, as with the
 tickets of TLS (RFC 8446, section 2.2). A session ends when either proxy dies or the connection breaks.
-
-While a fault injector acts on single messages, requests and answers keep the order of the stream: an early message
-waits for the missing ones before it. Notes travel independently: they may overtake others and, if a fault duplicates
-messages, arrive more than once.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -23,10 +23,12 @@ from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kuafu.call import Envelope, Request, Response
 from feitian_sim.kuafu.credits import AccountKey, Credits, get_account_key
 from feitian_sim.kuafu.facts import WindowExhausted
-from feitian_sim.kuafu.fair_queue import FairQueue
+from feitian_sim.kuafu.loss_recovery import LossRecovery
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import Flow
+    from feitian_sim.hardware.network.message_faults import MessageFault
+    from feitian_sim.kernel import Timer
     from feitian_sim.kuafu.proxy import Proxy
     from feitian_sim.kuafu.rpc import Kuafu
 
@@ -36,7 +38,9 @@ class Connection:
 
     __slots__ = ("_nonce", "broken", "ends", "flows", "forgotten_by", "is_one_sided", "open", "plain", "since_ns")
 
-    def __init__(self, kuafu: Kuafu, first: Proxy, second: Proxy, nonce: bytes = b"") -> None:
+    def __init__(
+        self, kuafu: Kuafu, first: Proxy, second: Proxy, end_class: type[ConnectionEnd], nonce: bytes = b""
+    ) -> None:
         self.broken = False
         #: The large messages in transit, in both directions.
         self.flows: dict[Flow, None] = {}
@@ -50,7 +54,7 @@ class Connection:
         #: Whether the handshake has succeeded.
         self.open = False
         self._nonce = nonce
-        opener, two = kuafu.end_class(kuafu, self, first, second), kuafu.end_class(kuafu, self, second, first)
+        opener, two = end_class(kuafu, self, first, second), end_class(kuafu, self, second, first)
         opener.other, two.other = two, opener
         #: The end that opened the connection, and the other.
         self.ends = (opener, two)
@@ -69,7 +73,11 @@ class ConnectionEnd:
 
     __slots__ = (
         "_before_handshake",
+        "_early",
         "_kuafu",
+        "_last_delivered",
+        "_last_sent",
+        "_recovery",
         "_sim",
         "connection",
         "far",
@@ -79,14 +87,11 @@ class ConnectionEnd:
         "near",
         "needs_own_syn",
         "other",
-        "parked",
         "peer",
         "proofs",
         "ready",
         "request_credits",
         "response_credits",
-        "sent",
-        "taken",
     )
 
     def __init__(self, kuafu: Kuafu, connection: Connection, near: Proxy, far: Proxy) -> None:
@@ -103,8 +108,8 @@ class ConnectionEnd:
         self.ready = False
         #: Whether only the other end knows of the connection, whose SYN was lost and waits to be repeated.
         self.needs_own_syn = False
-        # The requests that wait for the handshake, in order.
-        self._before_handshake: list[Request] = []
+        # The messages that wait for the handshake, in order.
+        self._before_handshake: list[Envelope] = []
         self.request_credits: dict[AccountKey, Credits] = {}
         self.response_credits = Credits(kuafu.config.window)
         #: Time of the last use, by which an idle connection is recognized.
@@ -114,11 +119,12 @@ class ConnectionEnd:
         # Proofs by which local processes answered the challenge; None once the other end has accepted it. By
         # incarnation: a connection would keep the whole memory of processes that have died.
         self.proofs: dict[int, bytes | None] = {}
-        # The stream in this direction, while faults act on single messages: the last number sent, the last number
-        # delivered, and early messages by number.
-        self.sent = 0
-        self.taken = 0
-        self.parked: dict[int, Envelope] | None = None
+        # The stream in this direction: sequence numbers, and by number the deliveries that wait for an earlier message.
+        self._last_sent = 0
+        self._last_delivered = 0
+        self._early: dict[int, Callable[[], object]] | None = None
+        # None until the first loss.
+        self._recovery: LossRecovery | None = None
 
     # Sending
 
@@ -156,8 +162,14 @@ class ConnectionEnd:
         if response.size_bytes > self._kuafu.bulk_above:
             # A large answer needs no credit: the caller has requested it, so it cannot be flooded.
             response.credit_bytes = 0
+        if self.ready:
+            self._send_or_queue_answer(response)
+        else:
+            self._before_handshake.append(response)
+
+    def _send_or_queue_answer(self, response: Response) -> None:
         account = self.response_credits
-        if self.ready and not account.waiting and account.take(response.credit_bytes):
+        if not account.waiting and account.take(response.credit_bytes):
             self._send(response)
         else:
             self._start_wait(account)
@@ -165,7 +177,7 @@ class ConnectionEnd:
 
     def _start_wait(self, account: Credits) -> None:
         # The account of bulk requests has another size, which is no setting of flow control.
-        if self.ready and account.waiting_since_ns is None and account.window == self._kuafu.config.window:
+        if account.waiting_since_ns is None and account.window == self._kuafu.config.window:
             account.waiting_since_ns = self._sim.now
 
     def _record_wait(self, account: Credits) -> None:
@@ -177,27 +189,26 @@ class ConnectionEnd:
             self._start_wait(account)
 
     def send_waiting(self) -> None:
-        """Send what has waited for the handshake. The callers of a process take turns, each in its own order."""
+        """Send what has waited for the handshake, in its order."""
         if not self.ready:
             return
-        queues: dict[str, FairQueue] = {}
-        for request in self._before_handshake:
-            if request.address not in queues:
-                queues[request.address] = FairQueue(self._kuafu.config.quantum)
-            queues[request.address].push(request.caller, request.size_bytes, request)
-        self._before_handshake.clear()
-        for queue in queues.values():
-            while queue:
-                self._send_or_queue(queue.pop())
-        for account in (*self.request_credits.values(), self.response_credits):
-            self._send_waiting(account)
+        envelopes, self._before_handshake = self._before_handshake, []
+        for envelope in envelopes:
+            if isinstance(envelope, Response):
+                self._send_or_queue_answer(envelope)
+            else:
+                envelope.deduct_wait()
+                self._send_or_queue(envelope)
 
     def _send_waiting(self, account: Credits) -> None:
         waiting = account.waiting
         if not self.ready or waiting is None:
             return
         while waiting and account.take(waiting.peek_size_bytes()):
-            self._send(waiting.pop())
+            envelope = waiting.pop()
+            if account is not self.response_credits:
+                envelope.deduct_wait()
+            self._send(envelope)
         self._record_wait(account)
         if not waiting:
             # A queue is rarely needed, and is larger than all the rest of a connection.
@@ -209,21 +220,37 @@ class ConnectionEnd:
         else:
             self._transmit(envelope)
 
+    @property
+    def _is_closed(self) -> bool:
+        return self.connection.broken or self.connection.forgotten_by is self
+
     def _transmit_if_connected(self, envelope: Envelope) -> None:
-        if not self.connection.broken and self.connection.forgotten_by is not self:
+        if not self._is_closed:
             self._transmit(envelope)
 
     def _transmit(self, envelope: Envelope) -> None:
         kuafu = self._kuafu
-        self.last_ns = now_ns = self._sim.now
-        request = envelope if isinstance(envelope, Request) else envelope.request
-        request.stage = "in-transit"
+        self.last_ns = self._sim.now
+        envelope.request.stage = "in-transit"
         if envelope.size_bytes > kuafu.bulk_above:
             kuafu.carry_bulk(self, envelope)
             return
-        near = self.near
+        self._last_sent = envelope.sequence = self._last_sent + 1
+        if not kuafu.tolerates_disorder(envelope):
+            self._carry(envelope, self._occupy_sender(), self._deliver_in_order)
+            return
+        fault = self._carry(envelope, self._occupy_sender(), self._deliver_in_order, self._deliver_without_credit)
+        if fault is not None and fault.is_reordered:
+            # It gives up its place in the stream, so that later messages overtake it.
+            self._last_sent -= 1
+            envelope.sequence = 0
+
+    def _occupy_sender(self) -> int:
+        """Queue a message at the proxy's sending threads, and return the time until it leaves them."""
+        near, now_ns = self.near, self._sim.now
         # A pool of threads, as for receiving (:mod:`feitian_sim.hardware.network.messages`).
-        earliest_ns, turn_ns = now_ns + kuafu.socket_ns + near.send_ns, near.free_ns + near.send_ns // near.threads
+        earliest_ns = now_ns + self._kuafu.socket_ns + near.send_ns
+        turn_ns = near.free_ns + near.send_ns // near.threads
         near.free_ns = leaves_ns = turn_ns if turn_ns > earliest_ns else earliest_ns
         # Only one thread at a time writes to a connection.
         turn_ns = self.free_ns + near.send_ns
@@ -231,60 +258,62 @@ class ConnectionEnd:
         if leaves_ns > earliest_ns and leaves_ns > near.queued_until_ns:
             near.send_queue.add(leaves_ns - max(earliest_ns, near.queued_until_ns))
             near.queued_until_ns = leaves_ns
-        take_ns = self.far.take_ns
-        if kuafu.extra_cpu_ns and request is envelope:
+        return leaves_ns - now_ns
+
+    def _carry(
+        self,
+        envelope: Envelope,
+        lead_ns: int,
+        deliver: Callable[[Envelope], object],
+        on_copy: Callable[[Envelope], object] | None = None,
+    ) -> MessageFault | None:
+        """Put a message on the network after ``lead_ns``, and return the fault that has hit it alone, if any."""
+        kuafu, take_ns = self._kuafu, self.far.take_ns
+        if kuafu.extra_cpu_ns and type(envelope) is Request:
             take_ns += int(
-                kuafu.extra_cpu_ns.get(type(request.message), 0) * self.peer.cpu.compute_slowdown(self.far.owner)
+                kuafu.extra_cpu_ns.get(type(envelope.message), 0) * self.peer.cpu.compute_slowdown(self.far.owner)
             )
-        if kuafu.messenger.injector is not None:
-            self._send_explicit(envelope, leaves_ns - now_ns, take_ns)
-            return
-        kuafu.carry(
-            self.machine,
-            self.peer,
-            envelope.size_bytes,
-            leaves_ns - now_ns,
-            take_ns,
-            kuafu.socket_ns,
-            self.on_arrival,
-            (envelope,),
-            self.on_lost,
+        size_bytes, args = envelope.size_bytes, (envelope,)
+        return kuafu.carry(
+            self.machine, self.peer, size_bytes, lead_ns, take_ns, kuafu.socket_ns, deliver, args, self.on_lost, on_copy
         )
 
-    def _send_explicit(self, envelope: Envelope, lead_ns: int, take_ns: int) -> None:
-        """Send under per-message fault injection: one-way messages unordered, others with a sequence number."""
-        kuafu, size_bytes = self._kuafu, envelope.size_bytes
-        here, there, args = self.machine, self.peer, (envelope,)
-        if type(envelope) is Request and not envelope.number:
-            deliver, duplicate = self.on_arrival, self._deliver_duplicate
-            kuafu.carry(
-                here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, deliver, args, self.on_lost, duplicate
-            )
-            return
-        if not hasattr(envelope, "sequence"):
-            self.sent += 1
-            envelope.sequence = self.sent
-        kuafu.carry(
-            here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, self._deliver_in_order, args, self.on_lost
-        )
+    # Losses
 
     def on_lost(self, envelope: Envelope) -> None:
-        """Retransmit a lost message with exponential backoff, or give up once the peer is considered gone."""
-        if self.connection.broken or self.connection.forgotten_by is self:
+        """Arrange for a lost message to be sent again."""
+        if self._is_closed:
             return
-        request = envelope if isinstance(envelope, Request) else envelope.request
-        request.stage = "at-rest"
-        pause_ns = self._kuafu.config.retransmit << envelope.tries
+        envelope.request.stage = "at-rest"
+        if envelope.sequence:
+            self._recovery = self._recovery or LossRecovery(self._kuafu, self)
+            self._recovery.add_loss(envelope)
+        else:
+            # A message beside the stream has a timer of its own.
+            self.back_off(envelope.tries, partial(self.retransmit, envelope))
         envelope.tries += 1
+
+    def back_off(self, timeout_count: int, retransmit: Callable[[], object]) -> Timer | None:
+        """Start the retransmission timer after so many timeouts in a row, or give up if the peer is considered gone."""
+        if self._is_closed:
+            return None
+        pause_ns = self._kuafu.config.retransmit << timeout_count
         if pause_ns > self._kuafu.config.keepalive:
             self._kuafu.give_up(self)
-        else:
-            self._kuafu.wire.call_later(pause_ns, self._retransmit, envelope)
+            return None
+        return self._kuafu.wire.start_timer(pause_ns, retransmit)
 
-    def _retransmit(self, envelope: Envelope) -> None:
-        if self.connection.plain or not (self.connection.broken or self.connection.forgotten_by is self):
-            if self.machine.account is not None:
-                self.machine.account.resent += 1
+    def retransmit(self, envelope: Envelope) -> None:
+        """Send a lost message again. For one of the stream, the operating system does that without the proxy."""
+        if self._is_closed:
+            return
+        if self.machine.account is not None:
+            self.machine.account.resent += 1
+        if envelope.sequence:
+            self.last_ns = self._sim.now
+            envelope.request.stage = "in-transit"
+            self._carry(envelope, 0, self._deliver_in_order)
+        else:
             self._send(envelope)
 
     # Arriving at the other end
@@ -313,18 +342,34 @@ class ConnectionEnd:
         self._kuafu.arrive(request)
 
     def _deliver_in_order(self, envelope: Envelope) -> None:
-        """Deliver envelopes in sequence-number order, buffering any that arrive early."""
-        parked = self.parked = self.parked or {}
-        parked[envelope.sequence] = envelope
-        while self.taken + 1 in parked:
-            self.taken += 1
-            self.on_arrival(parked.pop(self.taken))
+        """Deliver the messages of the stream in their order: one that arrives early waits."""
+        if not self.connection.plain and self._is_undelivered():
+            return
+        if self._recovery is not None:
+            self._recovery.on_arrival()
+        if envelope.sequence == self._last_delivered + 1:
+            self._last_delivered += 1
+            self.on_arrival(envelope)
+            if self._early is not None:
+                self._deliver_early(self._early)
+        elif envelope.sequence:
+            self._early = self._early or {}
+            self._early[envelope.sequence] = self._sim.mark_queued(partial(self.on_arrival, envelope))
+        else:
+            self.on_arrival(envelope)
 
-    def _deliver_duplicate(self, envelope: Envelope) -> None:
-        """Deliver a duplicate of a one-way message, without using flow-control credit."""
+    def _deliver_early(self, early: dict[int, Callable[[], object]]) -> None:
+        while deliver := early.pop(self._last_delivered + 1, None):
+            self._last_delivered += 1
+            deliver()
+        if not early:
+            self._early = None
+
+    def _deliver_without_credit(self, envelope: Envelope) -> None:
+        """Deliver a datagram, or the duplicate of a note."""
         assert isinstance(envelope, Request), envelope
         if self.far.is_paused:
-            self.far.deliver_after_pause(self._deliver_duplicate, envelope)
+            self.far.deliver_after_pause(self._deliver_without_credit, envelope)
         elif self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
 
@@ -349,7 +394,7 @@ class ConnectionEnd:
             request.end._send_waiting(account)
         if request.once is not None and response.incarnation:
             request.caller.incarnations[request.address] = response.incarnation
-        request.caller.on_result(request.number, response.message, response.error)
+        self._kuafu.return_answer(response)
 
     def is_acknowledging(self, silence_ns: int) -> bool:
         """Return whether TCP would acknowledge a segment within ``silence_ns`` of its transmission.

@@ -45,7 +45,7 @@ class Credits:
         #: When the last answer arrived.
         self.answered_ns = 0
         self.waiting: FairQueue | None = None
-        #: The time up to which the wait of those messages is metered; None if they wait only for the handshake.
+        #: The time up to which the wait of those messages is metered.
         self.waiting_since_ns: int | None = None
 
     def wait(self, flow: Hashable, size_bytes: int, envelope: Any, quantum_bytes: int) -> None:

@@ -8,24 +8,27 @@ deadline, or by an error that the proxy or the operating system reports.
 Serving: each served message class states the permission that it needs. The guard checks every message in one place
 before any handler, so a server cannot bypass it. A request counts as held from its arrival. If the process dies, its
 proxy therefore knows to which callers a reset must be sent. A process that holds too many bytes of a method gets no more
-of its requests until it has answered some (:mod:`.inbox`).
+of its requests until it has answered some (:mod:`.inbox`). Checks that need a core do not change the order in which the
+messages of a connection reach the process (:mod:`.check_queue`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Flow, Machine
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, Simulation, Timer
 from feitian_sim.kuafu.call import CallError, IncomingCall, Once, PendingCall, Request, Response
+from feitian_sim.kuafu.check_queue import CheckQueues
 from feitian_sim.kuafu.client import CallEvent, CallFuture
 from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.inbox import Inbox
-from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
+from feitian_sim.kuafu.messages import MAX_DATAGRAM_BYTES, RESET_BYTES, wire_bytes
 from feitian_sim.kuafu.method_stats import ServiceCounters, format_method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
 
@@ -47,6 +50,7 @@ class Endpoint:
 
     __slots__ = (
         "_backlog_since_ns",
+        "_check_queues",
         "_checks_ns",
         "_entry",
         "_handlers",
@@ -65,6 +69,7 @@ class Endpoint:
         "address",
         "calls",
         "credential",
+        "drops_expired",
         "incarnation",
         "incarnations",
         "is_progressing",
@@ -109,6 +114,9 @@ class Endpoint:
         self.is_progressing: Callable[[object], bool] | None = None
         # Requests that wait for the end of a pause or of their permission check, by the call's number.
         self._unadmitted: dict[int, Request] = {}
+        self._check_queues = CheckQueues()
+        #: Whether a request is dropped if its timeout ends before it leaves the inbox.
+        self.drops_expired = True
         self._backlog_since_ns = 0
         self._once: dict[type, None] = {}
         self._replies: ReplyTable | None = None
@@ -219,25 +227,33 @@ class Endpoint:
         pending.method = method = kuafu.get_method(type(message))
         method.calls += 1
         method.sent_bytes += size_bytes
-        request = self._send(target, address, number, message, size_bytes, now_ns, until_ns, once)
+        request = self._send(target, address, number, message, size_bytes, now_ns, deadline_ns, once)
         if getattr(message, "has_idle_timeout", False):
             pending.request = request
         return pending
 
     def notify(self, address: str, message: object) -> Request | None:
-        """Send a one-way message: it arrives once or not at all, and the sender does not learn which.
+        """Send a note: a one-way message in the connection's order. It is lost only if the connection breaks.
 
         Returns its envelope, for :meth:`Request.is_moving`; None if it cannot be sent.
         """
-        if self.owner.alive:
-            kuafu = self._kuafu
-            target = kuafu.proxies_by_address.get(address) or kuafu.ensure_proxy(address)
-            size_bytes = wire_bytes(message)
-            method = kuafu.get_method(type(message))
-            method.notes += 1
-            method.sent_bytes += size_bytes
-            return self._send(target, address, 0, message, size_bytes, kuafu.sim.now, 0)
-        return None
+        return self._send_one_way(address, message, False)
+
+    def send_datagram(self, address: str, message: object) -> None:
+        """Send a one-way message without a connection. It may be lost, duplicated and reordered."""
+        assert wire_bytes(message) <= MAX_DATAGRAM_BYTES, f"{type(message).__name__} is too large for a datagram"
+        self._send_one_way(address, message, True)
+
+    def _send_one_way(self, address: str, message: object, is_datagram: bool) -> Request | None:
+        if not self.owner.alive:
+            return None
+        kuafu = self._kuafu
+        target = kuafu.proxies_by_address.get(address) or kuafu.ensure_proxy(address)
+        size_bytes = wire_bytes(message)
+        method = kuafu.get_method(type(message))
+        method.notes += 1
+        method.sent_bytes += size_bytes
+        return self._send(target, address, 0, message, size_bytes, kuafu.sim.now, 0, None, is_datagram)
 
     def _send(
         self,
@@ -247,8 +263,9 @@ class Endpoint:
         message: Any,
         size_bytes: int,
         now_ns: int,
-        deadline_ns: int,
+        timeout_ns: int,
         once: Once | None = None,
+        is_datagram: bool = False,
     ) -> Request | None:
         kuafu, proxy = self._kuafu, self.proxy
         if not proxy.alive or size_bytes > kuafu.max_message_size:
@@ -256,7 +273,9 @@ class Endpoint:
                 self.owner.call_later(0, self.fail_call, number, self._cannot_leave(address, size_bytes))
             return None
         end = proxy.ends.get(target.index)
-        if end is None or end.connection.broken or now_ns - end.last_ns > kuafu.idle_ns:
+        if is_datagram:
+            end = proxy.ensure_datagram_end(target)
+        elif end is None or end.connection.broken or now_ns - end.last_ns > kuafu.idle_ns:
             end = proxy.end_to(target)
         kind = type(message)
         capability = self._presented.get(kind, _UNKNOWN)
@@ -264,7 +283,7 @@ class Endpoint:
             capability = self._present_capability(kind, message)
         if self.incarnation not in end.proofs:
             kuafu.log_in(end, self)
-        request = Request(end, self, address, number, message, size_bytes, deadline_ns, capability, once)
+        request = Request(end, self, address, number, message, size_bytes, now_ns, timeout_ns, capability, once)
         end.query(request)
         return request
 
@@ -306,6 +325,17 @@ class Endpoint:
         """Remove a pending call without calling its callbacks."""
         if self.calls.pop(pending.number, None) is not None:
             pending.stop_timer()
+
+    def receive_answer(self, response: Response) -> None:
+        """End a call with its answer, after the messages that came before it on the connection."""
+        request = response.request
+        if self.owner.deferred is not None:
+            self.owner.run(self.receive_answer, response)
+        elif self._check_queues and request.end.other in self._check_queues:
+            deliver = partial(self.on_result, request.number, response.message, response.error)
+            self._check_queues.append(self, request.end.other, 0, deliver)
+        else:
+            self.on_result(request.number, response.message, response.error)
 
     def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """Pass a call's result to its callback, unless the call has already ended."""
@@ -454,8 +484,16 @@ class Endpoint:
         """Replace the handler of a served message class with ``decorator(handler)``."""
         self._handlers[message_class] = decorator(self._handlers[message_class])
 
-    def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
-        """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
+    def subscribe(
+        self, message_class: type, handler: NoteHandler, needs: Need, *, tolerates_disorder: bool = False
+    ) -> None:
+        """Call ``handler(sender_address, message)`` for each authorized one-way message of this class.
+
+        ``tolerates_disorder``: the protocol claims to need neither order nor unique delivery. Faults that duplicate or
+        reorder then treat these notes as datagrams, so that checks test the claim.
+        """
+        if tolerates_disorder:
+            self._kuafu.disorder_tolerant_classes.add(message_class)
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
         self._subscribers[message_class] = handler
         self._register_need(message_class, needs)
@@ -479,6 +517,7 @@ class Endpoint:
             self.owner.run(self.receive, request)
             return
         kuafu, message = self._kuafu, request.message
+        request.deadline_ns = kuafu.sim.now + request.timeout_ns
         kind = type(message)
         need = self._needs.get(kind)
         if need is None:
@@ -504,10 +543,11 @@ class Endpoint:
             also = also.also
         if verdict.reason:
             self._deny(request, verdict.reason)
-        elif verdict.cpu_ns > kuafu.inline_ns:
+        elif verdict.cpu_ns > kuafu.inline_ns or end in self._check_queues:
             if request.number:
                 self._unadmitted[request.number] = request
-            self.machine.cpu.submit(verdict.cpu_ns, self.owner, self._admit, request)
+            cpu_ns = verdict.cpu_ns if verdict.cpu_ns > kuafu.inline_ns else 0
+            self._check_queues.append(self, end, cpu_ns, partial(self._admit, request))
         else:
             self._admit(request)
 
@@ -547,7 +587,7 @@ class Endpoint:
         handler = self._handlers.get(type(request.message))
         if handler is None:
             call.fail("no call handler for the message")
-        elif request.deadline_ns <= self._kuafu.sim.now:
+        elif self.drops_expired and request.deadline_ns <= self._kuafu.sim.now:
             self.expire(call)
         elif request.once is None or self._is_new(call, request.once):
             handler(call)
@@ -556,7 +596,7 @@ class Endpoint:
         """Whether an at-most-once request has not been executed by this process yet."""
         if self._replies is None or type(call.message) not in self._once:
             return True
-        is_new = self._replies.admit(call, once, self._kuafu.sim.now)
+        is_new = self._replies.admit(call, once)
         if not is_new and self.sim.facts.wants(AnsweredAgain):
             self.sim.emit(AnsweredAgain(self.address, call.sender))
         return is_new
@@ -603,7 +643,7 @@ class Endpoint:
                 self._admit_more(inbox)
 
     def expire(self, call: IncomingCall) -> None:
-        """End a call whose caller has given up and would discard the answer."""
+        """End a call whose timeout has ended at this server: its caller would discard the answer."""
         self._kuafu.get_method(type(call.message)).expired += 1
         call.shed()
         self.answer(call, None, CallError("deadline", self.address))
@@ -621,7 +661,9 @@ class Endpoint:
         while inbox.backlog and inbox.has_room(inbox.backlog.peek_size_bytes()):
             request: Request = inbox.backlog.pop()
             request.stage = "at-rest"
-            request.restart_idle_timeout()
+            if request.has_idle_timeout:
+                request.restart_idle_timeout()
+                request.deadline_ns = self.sim.now + request.timeout_ns
             self._handle(request, inbox)
         inbox.is_admitting = False
         if not inbox.backlog:
@@ -643,6 +685,7 @@ class Endpoint:
             held += inbox.backlog.clear() if inbox.backlog is not None else []
         held += self._unadmitted.values()
         self._unadmitted.clear()
+        self._check_queues.clear()
         for call in self._held.values():
             call.answered = True
         self._held.clear()

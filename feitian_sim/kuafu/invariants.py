@@ -3,8 +3,8 @@
 Calls are checked end to end, using request numbers that the workload assigns. These numbers are independent of the
 protocol, whose request ids and reply tables are not trusted.
 
-Credits are recomputed from the messages sent and received, then compared with each account's own count. Requests and
-answers stay in order even when individual messages are lost or delayed. Notes and blocks are unordered.
+Credits are recomputed from the messages sent and received, then compared with each account's own count. Requests,
+answers and notes stay in order even when messages are lost or delayed. Blocks are unordered.
 
 The scenario sets two queue limits: ``kuafu.window`` (KF3) and ``kuafu.inbox`` (G3). Callers that wait for credit,
 commands that wait at a leader and jobs that wait for a disk or a core are limited only by their deadlines.
@@ -312,13 +312,12 @@ class _Waits:
 
 
 class StreamsKeepTheirOrder(Invariant):
-    """KF5: requests and answers arrive in the order in which they were sent on a connection."""
+    """KF5: requests, answers and notes arrive in the order in which they were sent on a connection."""
 
     id = "KF5"
     name = "kuafu.in-order-delivery"
     needs = ("rpc",)
-    claim = "requests and answers arrive once, and in the order in which they left, in each direction of a connection"
-    remedy = "single messages must be delayed or doubled: choose the profile network or swarm"
+    claim = "calls, replies and notes arrive once, and in the order in which they left, in each direction of a connection"
 
     def __init__(self) -> None:
         super().__init__()

@@ -38,11 +38,12 @@ class MeasuredEndpoint(Endpoint):
         message: Any,
         size_bytes: int,
         now_ns: int,
-        deadline_ns: int,
+        timeout_ns: int,
         once: Once | None = None,
+        is_datagram: bool = False,
     ) -> Request | None:
         self.account.sent_bytes += size_bytes
-        return super()._send(target, address, number, message, size_bytes, now_ns, deadline_ns, once)
+        return super()._send(target, address, number, message, size_bytes, now_ns, timeout_ns, once, is_datagram)
 
     def on_result(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""

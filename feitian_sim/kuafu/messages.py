@@ -12,6 +12,8 @@ SMALL_MESSAGE_BYTES = 256
 HEADER_BYTES = 64
 #: An operating system's "connection refused" or "reset": one bare TCP segment.
 RESET_BYTES = 64
+#: The largest payload of UDP over IPv4 (RFC 768, RFC 791).
+MAX_DATAGRAM_BYTES = 65_507
 #: Length field before each text.
 _LENGTH_BYTES = 4
 

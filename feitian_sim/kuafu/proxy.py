@@ -20,6 +20,7 @@ from feitian_sim.hardware.network.messages import SLOW_THREAD_NS
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
+from feitian_sim.kuafu.datagrams import DatagramEnd
 from feitian_sim.kuafu.messages import RESET_BYTES
 
 if TYPE_CHECKING:
@@ -38,6 +39,7 @@ class Proxy:
 
     __slots__ = (
         "_daemon_owner",
+        "_datagram_ends",
         "_kuafu",
         "_sessions",
         "_unsent",
@@ -85,6 +87,7 @@ class Proxy:
         self.endpoints: dict[str, Endpoint] = {}
         #: Its ends of connections, by the index of the proxy at the other end.
         self.ends: dict[int, ConnectionEnd] = {}
+        self._datagram_ends: dict[int, ConnectionEnd] = {}
         #: Number of processes with elided heartbeats to a peer, by its index: that connection never becomes idle.
         self.heartbeats: dict[int, int] = {}
         # Number of sessions so far, by peer: each has its own challenge.
@@ -106,7 +109,7 @@ class Proxy:
         self.send_ns = int(kuafu.config.send_cpu * factor)
         self.take_ns = int(kuafu.config.cpu_per_message * factor)
         if before_ns > max(self.take_ns, SLOW_THREAD_NS):
-            queues: list[Proxy | ConnectionEnd] = [self, *self.ends.values()]
+            queues: list[Proxy | ConnectionEnd] = [self, *self.ends.values(), *self._datagram_ends.values()]
             last_ns = max(queue.free_ns for queue in queues)
             gain_ns = int(max(0, last_ns - kuafu.sim.now) * (1.0 - self.take_ns / before_ns))
             for queue in queues:
@@ -164,6 +167,13 @@ class Proxy:
                 return self._open(peer, end)
         return self._open(peer)
 
+    def ensure_datagram_end(self, peer: Proxy) -> ConnectionEnd:
+        """Return the way of the datagrams to ``peer``."""
+        end = self._datagram_ends.get(peer.index)
+        if end is None:
+            end = self._datagram_ends[peer.index] = Connection(self._kuafu, self, peer, DatagramEnd).ends[0]
+        return end
+
     def preload_end(self, peer: Proxy) -> ConnectionEnd:
         """Return the local end of the connection to ``peer``, set up as already open at time 0."""
         end = self.ends.get(peer.index)
@@ -182,7 +192,8 @@ class Proxy:
         return end
 
     def _connect(self, peer: Proxy, idle: ConnectionEnd | None = None) -> ConnectionEnd:
-        connection = Connection(self._kuafu, self, peer, b"" if idle is None else idle.connection.nonce)
+        nonce = b"" if idle is None else idle.connection.nonce
+        connection = Connection(self._kuafu, self, peer, self._kuafu.end_class, nonce)
         if idle is not None:
             connection.ends[0].proofs, connection.ends[1].proofs = idle.proofs, idle.other.proofs
         end, far = connection.ends
@@ -305,3 +316,4 @@ class Proxy:
         for end in list(self.ends.values()):
             self._kuafu.cut(end)
         self.ends.clear()
+        self._datagram_ends.clear()

@@ -1,16 +1,20 @@
 """The reply table of a process: at-most-once execution of repeated requests.
 
-A caller numbers the calls that must not run twice (:class:`~feitian_sim.kuafu.call.Once`). The server keeps each answer
-until the call's deadline has passed, after which no retry can arrive; a repeated request gets the same answer without
-being executed again. The table does not survive the process. A retry therefore names the incarnation to which it was
-first sent. Another incarnation cannot know whether the call ran, and answers ``uncertain``. (Birrell and Nelson,
-"Implementing remote procedure calls", TOCS 1984.)
+A caller numbers the calls that must not run twice (:class:`~feitian_sim.kuafu.call.Once`). The server keeps each answer,
+and a repeated request gets it without being executed again. Each request says which of its caller's calls have all ended.
+The server forgets those, and rejects their requests, which may still arrive at any time. So no clock is involved (Lee et
+al., "Implementing linearizability at large scale and low latency", SOSP 2015).
+
+The table does not survive the process. A retry therefore names the incarnation to which it was first sent. Another
+incarnation cannot know whether the call ran, and answers ``uncertain`` (Birrell and Nelson, "Implementing remote
+procedure calls", TOCS 1984).
 """
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict
 from collections.abc import Callable
+from heapq import heappop, heappush
 from typing import Any
 
 from feitian_sim.kuafu.call import CallError, IncomingCall, Once
@@ -35,14 +39,19 @@ class ReplyTable:
         self._incarnation = incarnation
         self._answer = answer
         self._entries: dict[tuple[str, int], Entry] = {}
-        self._ends: deque[tuple[int, tuple[str, int]]] = deque()
+        # By caller: a heap of the numbers of its entries, and the number below which it has ended all calls.
+        self._numbers: defaultdict[str, list[int]] = defaultdict(list)
+        self._oldest_open: dict[str, int] = {}
 
     def __len__(self) -> int:
         return len(self._entries)
 
-    def admit(self, call: IncomingCall, once: Once, now_ns: int) -> bool:
+    def admit(self, call: IncomingCall, once: Once) -> bool:
         """Return whether the call must be executed. If not, the table answers it now or later."""
-        self._forget(now_ns)
+        if once.number < self._oldest_open.get(once.caller, 0):
+            self._reject_ended(call)
+            return False
+        self._forget(once.caller, once.oldest_open)
         key = (once.caller, once.number)
         entry = self._entries.get(key)
         if entry is None:
@@ -51,7 +60,7 @@ class ReplyTable:
                 self._answer(call, None, CallError("uncertain", call.server.address, text))
                 return False
             self._entries[key] = Entry()
-            self._ends.append((once.until_ns, key))
+            heappush(self._numbers[once.caller], once.number)
             return True
         if entry.is_open:
             entry.is_open, entry.end = False, None
@@ -77,9 +86,13 @@ class ReplyTable:
         if (entry := self._entries.get((once.caller, once.number))) is not None:
             entry.is_open = True
 
-    def _forget(self, now_ns: int) -> None:
-        # Entries are in order of arrival, not of deadline: one with a late deadline keeps those behind it a little
-        # longer.
-        while self._ends and self._ends[0][0] < now_ns:
-            _, key = self._ends.popleft()
-            del self._entries[key]
+    def _forget(self, caller: str, oldest_open: int) -> None:
+        if oldest_open > self._oldest_open.get(caller, 0):
+            self._oldest_open[caller] = oldest_open
+        numbers = self._numbers[caller]
+        while numbers and numbers[0] < oldest_open:
+            for call in self._entries.pop((caller, heappop(numbers))).waiting:
+                self._reject_ended(call)
+
+    def _reject_ended(self, call: IncomingCall) -> None:
+        self._answer(call, None, CallError("uncertain", call.server.address, "the caller has ended this call"))

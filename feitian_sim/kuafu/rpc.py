@@ -107,6 +107,10 @@ class Kuafu:
         self.interceptors: list[Callable[[Request], bool]] = []
         #: The number of these faults by the name of the machine whose calls they may take.
         self.intercepted: Counter[str] = Counter()
+        #: What waits behind a call that a fault has stalled, by the sender's incarnation and the receiver's address.
+        self.stalled: dict[tuple[int, str], list[Envelope]] = {}
+        #: See :meth:`Endpoint.subscribe`.
+        self.disorder_tolerant_classes: set[type] = set()
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}
@@ -187,8 +191,22 @@ class Kuafu:
 
     def arrive(self, request: Request) -> None:
         """Deliver what a proxy has received, unless a fault takes it."""
-        if not (self.interceptors and request.number and any(takes(request) for takes in self.interceptors)):
+        if self.stalled and (behind := self.stalled.get((request.caller.incarnation, request.address))):
+            behind.append(request)
+        elif not (self.interceptors and request.number and any(takes(request) for takes in self.interceptors)):
             self.deliver(request)
+
+    def return_answer(self, response: Response) -> None:
+        """Deliver an answer that the caller's proxy has received, unless it must wait behind a stalled call."""
+        caller = response.request.caller
+        if self.stalled and (behind := self.stalled.get((response.incarnation, caller.address))):
+            behind.append(response)
+        else:
+            caller.receive_answer(response)
+
+    def tolerates_disorder(self, envelope: Envelope) -> bool:
+        """Return whether a fault of this run may duplicate or reorder a message as if it were a datagram."""
+        return self.messenger.injector is not None and type(envelope.message) in self.disorder_tolerant_classes
 
     def deliver(self, request: Request) -> None:
         """Deliver a request or one-way message to its endpoint; a request fails if no process listens there."""

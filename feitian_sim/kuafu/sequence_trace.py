@@ -44,10 +44,11 @@ class SequenceTracingEndpoint(Endpoint):
         message: Any,
         size_bytes: int,
         now_ns: int,
-        deadline_ns: int,
+        timeout_ns: int,
         once: Once | None = None,
+        is_datagram: bool = False,
     ) -> Request | None:
-        request = super()._send(target, address, number, message, size_bytes, now_ns, deadline_ns, once)
+        request = super()._send(target, address, number, message, size_bytes, now_ns, timeout_ns, once, is_datagram)
         self.sim.emit(MessageSent(request, self.address, address, number, message))
         return request
 

@@ -11,6 +11,7 @@ an attempt that has timed out is unknown too. The :mod:`.client_policy` decides 
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cache, partial
@@ -123,6 +124,9 @@ class ServiceCaller:
         self._services: dict[str, ServiceAddresses] = {}
         self.balancer = Balancer(balance, endpoint.machine, endpoint.get_machine, stream)
         self._numbers = 0
+        # Of the calls that must not run twice: the caller's name in their ids, and all from the oldest that is open.
+        self._id = ""
+        self._once_calls: deque[ServiceCall] = deque()
         #: Number of repeated attempts.
         self.retries = 0
 
@@ -148,6 +152,11 @@ class ServiceCaller:
         self._counters.operations += 1
         self._numbers += 1
         call.number = self._numbers
+        if not repeatable:
+            self._id = self._id or self._endpoint.create_token()
+            self._once_calls.append(call)
+            while self._once_calls[0].over:
+                self._once_calls.popleft()
         self._resolve(call)
 
     def send(self, target: str, message: object, deadline_ns: int, *, repeatable: bool = False) -> CallFuture:
@@ -210,7 +219,7 @@ class ServiceCaller:
                 # It must be the incarnation known now: what other calls learn later says nothing about where this one
                 # ran.
                 call.incarnation = endpoint.incarnations.get(address, 0)
-            once = Once(endpoint.identity, call.number, call.until_ns, bool(call.address), call.incarnation)
+            once = Once(self._id, call.number, self._once_calls[0].number, bool(call.address), call.incarnation)
         self.balancer.call_started(address)
         call.pending = endpoint.call(
             address,

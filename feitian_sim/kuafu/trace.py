@@ -32,12 +32,10 @@ if TYPE_CHECKING:
 class TracedConnectionEnd(ConnectionEnd):
     """A connection end that emits a fact for each message that is queued, sent or delivered."""
 
-    __slots__ = ("_at_handshake", "_unordered")
+    __slots__ = ("_at_handshake",)
 
     def __init__(self, kuafu: Kuafu, connection: Connection, near: Proxy, far: Proxy) -> None:
         super().__init__(kuafu, connection, near, far)
-        # Envelopes in transit that left outside the ordered stream, such as those sent before faults are installed.
-        self._unordered: set[Envelope] = set()
         self._at_handshake = False
 
     def send_waiting(self) -> None:
@@ -67,12 +65,10 @@ class TracedConnectionEnd(ConnectionEnd):
                 requester = request.end
                 assert isinstance(requester, TracedConnectionEnd), "all connection ends of a run are traced, or none"
                 frees, frees_bytes = requester._name_of(request), request.size_bytes
-            stream = "" if envelope in self._unordered else self._get_stream_name(envelope)
-            self._unordered.discard(envelope)
             self._sim.emit(
                 EnvelopeArrived(
                     self._name_of(envelope),
-                    stream,
+                    self._get_stream_name(envelope),
                     _sort_of(envelope),
                     _get_call_number(envelope),
                     _credit_of(envelope),
@@ -91,16 +87,16 @@ class TracedConnectionEnd(ConnectionEnd):
         accounts.append((f"{self._name}/answers", self.response_credits))
         for name, account in accounts:
             waiting_bytes = account.waiting.size_bytes if account.waiting is not None else 0
-            waiting_bytes += sum(request.size_bytes for request in self._before_handshake if request.account is account)
+            waiting_bytes += sum(
+                _credit_of(early) for early in self._before_handshake if self._get_account(early) is account
+            )
             reported = AccountReported(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
             self._sim.emit(reported)
 
     def _send(self, envelope: Envelope) -> None:
         # A message that is sent again has left before.
         if not envelope.tries and self.connection.plain:
-            if self._kuafu.messenger.injector is None:
-                self._unordered.add(envelope)
-            account = self.response_credits if type(envelope) is Response else envelope.account  # type: ignore[union-attr]
+            account = self._get_account(envelope)
             self._sim.emit(
                 EnvelopeLeft(
                     account=self._name_of(envelope),
@@ -115,6 +111,9 @@ class TracedConnectionEnd(ConnectionEnd):
                 )
             )
         super()._send(envelope)
+
+    def _get_account(self, envelope: Envelope) -> Credits:
+        return self.response_credits if isinstance(envelope, Response) else envelope.account
 
     def _emit_made(self, envelope: Envelope, account: Credits, flow: str) -> None:
         self._sim.emit(
@@ -145,13 +144,9 @@ class TracedConnectionEnd(ConnectionEnd):
         return f"{self._name}/{address}/{format_method_name(kind)}/{channel}{'/bulk' if bulk else ''}"
 
     def _get_stream_name(self, envelope: Envelope) -> str:
-        """Return the name of the ordered stream to which an envelope belongs, or an empty string.
-
-        Requests and answers are sequenced only while per-message faults are injected.
-        """
-        if self._kuafu.messenger.injector is None or envelope.size_bytes > self._kuafu.bulk_above:
-            return ""
-        return "" if _sort_of(envelope) == "note" else self._name
+        """Return the name of the ordered stream to which an envelope belongs, or an empty string."""
+        is_beside = envelope.size_bytes > self._kuafu.bulk_above or self._kuafu.tolerates_disorder(envelope)
+        return "" if is_beside else self._name
 
 
 class TracedEndpoint(Endpoint):
@@ -206,7 +201,7 @@ def _sort_of(envelope: Envelope) -> str:
 
 
 def _get_call_number(envelope: Envelope) -> int:
-    return envelope.request.number if type(envelope) is Response else envelope.number  # type: ignore[union-attr]
+    return envelope.request.number
 
 
 def _get_flow_key(envelope: Envelope) -> str:

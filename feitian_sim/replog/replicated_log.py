@@ -202,7 +202,7 @@ class ReplicatedLog:
             self._trace = DurabilityTrace(sim, group.name, me, group.texts)
         sim.trace(GroupBootstrapped, group.name, len(group.members))
         for message in MESSAGES:
-            endpoint.subscribe(message, self._on_message, _MEMBERS)
+            endpoint.subscribe(message, self._on_message, _MEMBERS, tolerates_disorder=True)
         owner.on_death(self._on_death)
         datacenter.on_change(self._review, owner)
         self._clock.on_change(owner, self._on_clock_changed)

@@ -147,7 +147,7 @@ class Rounds:
         if not self._batched or machine.cpu.busy >= machine.cpu.cores:
             return -1
         longest_ns = 0
-        is_fault_free = self._network.is_fault_free and self._network.messenger.injector is None
+        is_fault_free = self._network.is_fault_free and not self._network.affects_messages
         for address, _ in notes:
             way_ns = self._ways_ns.get((machine.rack, address), 0) if is_fault_free else 0
             if not way_ns:

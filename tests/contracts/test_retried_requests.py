@@ -382,7 +382,7 @@ class Cell:
         server = self.leader.process.endpoint
         is_retry = number in self._incarnations
         incarnation = self._incarnations.setdefault(number, server.incarnation)
-        once = Once(client.identity, number, TIMEOUT_NS, is_retry, incarnation)
+        once = Once(client.identity, number, 0, is_retry, incarnation)
         client.call(server.address, request, TIMEOUT_NS, done, done, once)
 
     def query(self, number: int, copies: int = 1) -> list[Any]:

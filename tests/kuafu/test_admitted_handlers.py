@@ -22,7 +22,7 @@ def test_the_retry_of_a_rejected_at_most_once_call_is_executed_once():
     # At 2 s the thread is busy, at 4 s it is free, at 6 s the call is running, and at 8 s it has ended.
     for attempt in range(4):
         harness.run(2)
-        once = Once("caller", 2, 100 * SECOND, attempt > 0, server.incarnation)
+        once = Once("caller", 2, 2, attempt > 0, server.incarnation)
         caller.call(server.address, Echo(2), 10 * SECOND, harness.ended, harness.ended, once=once)
     harness.run(5)
     assert executed == [1, 2]

@@ -318,7 +318,7 @@ def test_the_same_call_come_again_after_its_end_gets_the_same_answer() -> None:
     from feitian_sim.kuafu.call import Once
 
     endpoint = service.caller._endpoint
-    once = Once("somebody", 7, 1000 * SECOND, False, 0)
+    once = Once("somebody", 7, 7, False, 0)
     for again in (False, True, True):
         known = endpoint.incarnations.get(ledger.endpoint.address, 0)
         once = once._replace(again=again, incarnation=known)

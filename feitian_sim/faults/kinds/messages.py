@@ -22,7 +22,7 @@ from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
 _TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "when", "start", "jitter")
 _NAMED = (
     "Whether all messages of the run are explicit and numbered, elided heartbeats too, so that each that is "
-    "hit can be named (network-message); default false. Implied wherever another fault targets single messages."
+    "hit can be named (network-message); default false. Implied wherever another fault is named, and in a check."
 )
 
 
@@ -51,6 +51,8 @@ class MessageFault(Fault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""
         assert context.injector is not None, f"{context.injecting} affects messages in a run in which none is numbered"
+        if not context.datacenter.network.affects_messages:
+            context.datacenter.end_elision(context.injector)
         injection = Injection(context.injecting, target, streams, self.draw_effect)
         return context.injector.inject(injection, context.datacenter.network.get_link_pair(target))
 
@@ -83,6 +85,11 @@ class NetworkLoss(MessageFault):
         """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.burst > 1
 
+    @property
+    def names_messages(self) -> bool:
+        """See :attr:`Fault.names_messages`."""
+        return self.named
+
     def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Decide whether to drop the message, either independently or as part of a burst."""
         is_lost = (
@@ -94,7 +101,7 @@ class NetworkLoss(MessageFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Set a loss rate on the link or, if the run numbers its messages, drop messages individually."""
-        if context.injector is None:
+        if not (self.affects_messages or context.names_messages):
             return impair(context, target, LinkEffect(loss=self.loss))
         return super().inject(context, target, streams)
 
@@ -122,6 +129,11 @@ class NetworkDelay(MessageFault):
         """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.share < 1 or self.delay_jitter is not None
 
+    @property
+    def names_messages(self) -> bool:
+        """See :attr:`Fault.names_messages`."""
+        return self.named
+
     def draw_effect(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Delay the message."""
         if not injection.is_affected(pair, number, self.share):
@@ -131,13 +143,16 @@ class NetworkDelay(MessageFault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Set a delay on the link or, if the run numbers its messages, delay messages individually."""
-        if context.injector is None:
+        if not (self.affects_messages or context.names_messages):
             return impair(context, target, LinkEffect(delay_ns=self.delay))
         return super().inject(context, target, streams)
 
 
 class NetworkDuplicate(MessageFault):
-    """Some messages over a link are delivered a second time, later."""
+    """Some messages over a link are delivered a second time, later.
+
+    Only the copies of datagrams and of a replicated log's messages reach a process: a connection discards the others.
+    """
 
     traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-duplicate"]
@@ -158,7 +173,10 @@ class NetworkDuplicate(MessageFault):
 
 
 class NetworkReorder(MessageFault):
-    """Some messages over a link are held back while later ones overtake them."""
+    """Some messages over a link are held back while later ones overtake them.
+
+    A process sees that only for datagrams and for a replicated log's messages: a connection restores the order of others.
+    """
 
     traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-reorder"]
@@ -175,7 +193,7 @@ class NetworkReorder(MessageFault):
         """Hold the message back."""
         if not injection.is_affected(pair, number, self.share):
             return None
-        return Effect(injection.fault_id, "delay", injection.delay_ns(pair, number, self.gap))
+        return Effect(injection.fault_id, "reorder", injection.delay_ns(pair, number, self.gap))
 
 
 class NetworkCorrupt(MessageFault):
@@ -193,7 +211,7 @@ class NetworkCorrupt(MessageFault):
 
 
 class NetworkMessage(Fault):
-    """One single message is lost, delayed, duplicated or corrupted.
+    """One single message is lost, delayed, reordered, duplicated or corrupted.
 
     The shrinker writes this fault when it has found which of many messages mattered. With ``until``, a message that is
     sent later than that is not affected.
@@ -205,11 +223,12 @@ class NetworkMessage(Fault):
     source: str = Field(description="The machine that sends it: r0/m0.")
     target: str = Field(description="The machine to which it is sent: r1/m0.")
     number: int = Field(ge=0, description="Which of the messages from one to the other in this run (count, from 0).")
-    effect: Literal["lose", "delay", "duplicate", "corrupt"] = Field(
-        description="What becomes of it: it is lost, comes later, comes twice, or has a bit flipped."
+    effect: Literal["lose", "delay", "reorder", "duplicate", "corrupt"] = Field(
+        description="What becomes of it: what network-loss, network-delay, network-reorder, network-duplicate or "
+        "network-corrupt does to a message."
     )
     delay: Duration | None = Field(
-        default=None, description="effect delay: how much later it comes; duplicate: its copy, default 0s."
+        default=None, description="effect delay or reorder: how much later it comes; duplicate: its copy, default 0s."
     )
 
     @model_validator(mode="after")
@@ -220,10 +239,10 @@ class NetworkMessage(Fault):
             raise ValueError(f"the message's number says when it is hit: leave {' and '.join(given)} out")
         if self.source == self.target:
             raise ValueError("source and target must be two machines: within one there is no network")
-        if self.effect == "delay" and not self.delay:
-            raise ValueError("effect: delay needs a delay above 0: 5ms")
-        if self.delay is not None and self.effect not in ("delay", "duplicate"):
-            raise ValueError(f"delay goes with effect: delay or duplicate, not with {self.effect}")
+        if self.effect in ("delay", "reorder") and not self.delay:
+            raise ValueError(f"effect: {self.effect} needs a delay above 0: 5ms")
+        if self.delay is not None and self.effect not in ("delay", "reorder", "duplicate"):
+            raise ValueError(f"delay goes with effect: delay, reorder or duplicate, not with {self.effect}")
         return self
 
     @property
@@ -234,6 +253,11 @@ class NetworkMessage(Fault):
     @property
     def affects_messages(self) -> bool:
         """See :attr:`Fault.affects_messages`."""
+        return True
+
+    @property
+    def names_messages(self) -> bool:
+        """See :attr:`Fault.names_messages`."""
         return True
 
     def problems(self, where: Places) -> list[str]:

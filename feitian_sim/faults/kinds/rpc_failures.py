@@ -3,7 +3,7 @@
 An outage stops a whole process, so code that handles the failure of one step, while the steps around it succeed, hardly
 ever runs. Most catastrophic failures start in such code (Yuan et al., "Simple Testing Can Prevent Most Critical
 Failures", OSDI 2014). The fault acts in the server's proxy, as the fault injection of Envoy does. It gives only errors
-that callers also get without it, never reorders the calls that run, and leaves one-way messages alone.
+that callers also get without it, never reorders the messages that arrive, and does not hit one-way messages.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.faults.triggers import has_role
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, mark_as_text
 from feitian_sim.kernel.fault_traits import DataEffect, FaultTraits
-from feitian_sim.kuafu.call import CallError, Request
+from feitian_sim.kuafu.call import CallError, Request, Response
 from feitian_sim.kuafu.method_stats import format_method_name
 
 Effect = Literal["refuse", "drop", "interrupt", "stall"]
@@ -38,7 +38,7 @@ class RpcFailure(Fault):
         min_length=1,
         description="What happens to a call; one is drawn for each. refuse (default): it is refused and does not run. "
         "drop: it does not run, and gets no answer. interrupt: it runs, but its caller gets a connection reset. stall: "
-        "it arrives late, and the caller's later calls to that server wait behind it, without a delay of their own. "
+        "it arrives late, and the caller's later messages to that server wait behind it, without a delay of their own. "
         "When the fault ends, dropped calls get a connection reset, and stalled calls are delivered.",
     )
     share: Ratio = Field(default=1.0, gt=0, description="Share of these calls that are hit (ratio); default 100%.")
@@ -53,7 +53,8 @@ class RpcFailure(Fault):
         """Intercept the calls that arrive at the machine. At the end, release those that are still held."""
         kuafu, sim, stream = context.kuafu, context.sim, streams(target, "calls")
         assert kuafu is not None, "calls fail in a run without RPC"
-        stalled = context.stalled_calls.setdefault(target, {})
+        # The ways on which this fault has stalled a call.
+        stalled: dict[tuple[int, str], None] = {}
         has_hit = False
         calls = f"call from {self.caller}" if self.caller else "call"
         reason = f"it hit no {calls} at its targets while it lasted. One-way messages are not calls"
@@ -65,9 +66,6 @@ class RpcFailure(Fault):
             nonlocal has_hit
             if request.end.peer.name != target:
                 return False
-            if (way := (request.caller.incarnation, request.address)) in stalled:
-                stalled[way].append(request)
-                return True
             if (
                 format_method_name(request.payload_class) != self.message
                 or not has_role(request.caller.owner, self.caller, context.daemons)
@@ -84,7 +82,9 @@ class RpcFailure(Fault):
                 dropped[request.number] = request
                 sim.call_at(max(sim.now, request.deadline_ns), give_up, request.number)
             else:
-                stalled[way] = [request]
+                way = request.caller.incarnation, request.address
+                stalled[way] = None
+                kuafu.stalled[way] = [request]
                 sim.call_later(self.delay, release, way)
             return effect != "interrupt"
 
@@ -94,9 +94,14 @@ class RpcFailure(Fault):
                 kuafu.turn_away(request, "reset" if sim.now < request.deadline_ns else "deadline")
 
         def release(way: tuple[int, str]) -> None:
-            for request in stalled.pop(way, ()):
-                if _is_connected(request):
-                    kuafu.deliver(request)
+            if way not in stalled:
+                return
+            del stalled[way]
+            for envelope in kuafu.stalled.pop(way):
+                if isinstance(envelope, Response):
+                    envelope.request.caller.receive_answer(envelope)
+                elif _is_connected(envelope):
+                    kuafu.deliver(envelope)
 
         def end() -> None:
             kuafu.interceptors.remove(takes)

@@ -1,9 +1,10 @@
 """Interface of the fault injector for single messages, in addition to faults of whole links.
 
 A :class:`MessageInjector` is called for each message, in sending order. It exists only if the scenario injects faults
-into single messages, by name or at random. Such a run is *explicit*: it simulates even the messages that are normally
-skipped (heartbeats, handshakes over healthy paths). So a message has the same number whether its fault is random or
-named. A check may limit this to the times around these faults (``check.liveness``).
+into single messages, by name or at random. From the first such fault on, the run is *explicit*: it simulates even the
+messages that are normally skipped (heartbeats, handshakes over healthy paths). A run that names messages is explicit from
+its start, and so is a check, so that a message has the same number whether its fault is random or named. A check may
+limit this to the times around these faults (``check.liveness``).
 """
 
 from __future__ import annotations
@@ -20,10 +21,12 @@ class MessageFault(NamedTuple):
     lost: bool = False
     #: A bit flips: the receiver's NIC accepts the frame, the checksum is wrong, and the receiver's system drops it.
     corrupt: bool = False
-    #: Added delay; later messages may overtake it.
+    #: Added delay.
     delay_ns: int = 0
     #: Delay of each further copy after the message itself.
     copies_ns: tuple[int, ...] = ()
+    #: Whether the delay is meant to let later messages overtake this one.
+    is_reordered: bool = False
 
 
 class MessageInjector(Protocol):

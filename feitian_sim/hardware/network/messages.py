@@ -226,16 +226,16 @@ class Messenger:
         args: tuple[Any, ...],
         on_loss: Callable[..., object] | None = None,
         on_copy: Callable[..., object] | None = None,
-    ) -> None:
+    ) -> MessageFault | None:
         """Send a message after ``lead_ns``, and call ``deliver(*args)`` once the target has processed it.
 
         After passing the target's NIC, the message takes ``take_ns`` on one of the receiving threads, in order,
         and then ``tail_ns`` without queueing. ``on_loss(*args)`` is called if the message is lost in transit; only a
         model that retransmits may use it. ``on_copy(*args)`` is called for each duplicate that a fault creates; without
-        it, duplicates are dropped after the target's NIC.
+        it, duplicates are dropped after the target's NIC. Returns the fault that the injector has chosen, if any.
         """
         if not source.up:
-            return
+            return None
         self.sent_count += 1
         if self._witness is not None:
             deliver, on_loss = self._witness.follow(source, target, deliver, on_loss)
@@ -243,12 +243,12 @@ class Messenger:
         if source is target:
             message = _Message(pair, 0, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
-            return
+            return None
         outcome = None if self.injector is None else self.injector.choose_fault(source, target, self._choose_path(pair))
         if outcome is not None or not (pair.is_healthy if pair.checked == self._network.changes else self._check(pair)):
             parcel = size_bytes, lead_ns, take_ns, tail_ns
             self._carry_with_faults(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
-            return
+            return outcome
         now_ns = self._sim.now
         outlet = pair.outlet
         free_ns, leaves_ns = outlet.free_ns, now_ns + lead_ns
@@ -260,7 +260,7 @@ class Messenger:
         if not target.up:
             if on_loss is not None:
                 self._sim.call_later(there_ns - now_ns, on_loss, *args)
-            return
+            return None
         in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
         if size_bytes > PACKET_BYTES:
             there_ns -= _compute_overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
@@ -269,6 +269,7 @@ class Messenger:
         self._next_number += 1
         heappush(pair.inlet.coming, (there_ns, self._next_number, message))
         self._sim.call_later(due_ns - now_ns, self._enter, message)
+        return None
 
     def _carry_with_faults(
         self,

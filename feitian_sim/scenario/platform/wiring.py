@@ -437,6 +437,7 @@ class Platform:
             kuafu=self.kuafu,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
+            is_checked=liveness is not None,
         )
 
     def _follow_loads(

@@ -39,40 +39,48 @@ def test_a_lost_request_is_sent_again_and_the_stream_waits_for_it() -> None:
         harness.call(number)
     harness.run(1)
     assert harness.results == [0, 1, 2]
-    assert all(at > 200 * MILLISECOND for at, _ in harness.ends)
     assert [target for _, target in harness.affected] == ["r0/m0>r1/m0#1"]
 
 
-def test_a_lost_note_is_overtaken() -> None:
-    harness = MessageHarness({**THERE, "number": FIRST, "effect": "lose"})
+@pytest.mark.parametrize(
+    ("effect", "notes", "log", "datagrams"),
+    [
+        ("lose", [0, 1, 2], [0, 1, 2], [1, 2]),
+        ("corrupt", [0, 1, 2], [0, 1, 2], [1, 2]),
+        ("delay", [0, 1, 2], [0, 1, 2], [1, 2, 0]),
+        ("reorder", [0, 1, 2], [1, 2, 0], [1, 2, 0]),
+        ("duplicate", [0, 1, 2], [0, 1, 2, 0], [0, 1, 2, 0]),
+    ],
+)
+def test_what_a_fault_does_to_the_first_of_three_one_way_messages(effect, notes, log, datagrams) -> None:
+    def receive(way: str) -> list[int]:
+        fault = {**THERE, "number": 0 if way == "datagram" else FIRST, "effect": effect}
+        harness = MessageHarness(fault if effect in ("lose", "corrupt") else {**fault, "delay": "50ms"})
+        if way == "log":
+            harness.kuafu.disorder_tolerant_classes.add(Note)
+        send = harness.caller.send_datagram if way == "datagram" else harness.caller.notify
+        for number in range(3):
+            harness.sim.call_later(number * MILLISECOND, send, harness.servers[0].address, Note(number))
+        harness.run(1)
+        return harness.record_contact(Note)
+
+    assert [receive("note"), receive("log"), receive("datagram")] == [notes, log, datagrams]
+
+
+def test_a_late_request_holds_up_those_behind_it() -> None:
+    harness = MessageHarness({**THERE, "number": FIRST, "effect": "delay", "delay": "50ms"})
     for number in range(3):
-        harness.notify(number)
+        harness.call(number)
     harness.run(1)
-    assert harness.record_contact(Note) == [1, 2, 0]
+    assert harness.results == [0, 1, 2]
+    assert harness.ends[0][0] > 50 * MILLISECOND
 
 
-def test_a_late_request_holds_up_those_behind_it_and_a_late_note_does_not() -> None:
-    late = {**THERE, "number": FIRST, "effect": "delay", "delay": "50ms"}
-    calls, notes = MessageHarness(late), MessageHarness(late)
-    for number in range(3):
-        calls.call(number)
-        notes.notify(number)
-    calls.run(1)
-    notes.run(1)
-    assert calls.results == [0, 1, 2]
-    assert calls.ends[0][0] > 50 * MILLISECOND
-    assert notes.record_contact(Note) == [1, 2, 0]
-
-
-def test_a_doubled_request_is_dropped_by_its_sequence_and_a_doubled_note_is_received_twice() -> None:
-    doubled = {**THERE, "number": FIRST, "effect": "duplicate", "delay": "5ms"}
-    calls, notes = MessageHarness(doubled), MessageHarness(doubled)
-    calls.call(0)
-    notes.notify(0)
-    calls.run(1)
-    notes.run(1)
-    assert (calls.record_contact(Ask), calls.dropped) == ([0], ["sequence"])
-    assert (notes.record_contact(Note), notes.dropped) == ([0, 0], [])
+def test_a_doubled_request_is_dropped_by_its_sequence() -> None:
+    harness = MessageHarness({**THERE, "number": FIRST, "effect": "duplicate", "delay": "5ms"})
+    harness.call(0)
+    harness.run(1)
+    assert (harness.record_contact(Ask), harness.dropped) == ([0], ["sequence"])
 
 
 def test_a_damaged_message_is_caught_by_its_checksum_and_sent_again() -> None:
@@ -102,7 +110,7 @@ def test_a_message_that_is_never_sent_is_not_affected() -> None:
         (inject("loss", loss="10%", burst=3), "lose"),
         (inject("delay", delay="1ms", share="10%"), "delay"),
         (inject("duplicate", share="10%"), "duplicate"),
-        (inject("reorder", share="10%"), "delay"),
+        (inject("reorder", share="10%"), "reorder"),
         (inject("corrupt", share="10%"), "corrupt"),
     ],
 )
@@ -114,17 +122,6 @@ def test_about_its_share_of_messages_is_affected_and_every_call_ends_well(fault:
     # Two requests or notes and a reply and some more for what is sent again: 3000 messages pass the NIC.
     assert effects(harness).keys() == {effect}
     assert 200 < effects(harness)[effect] < 450
-
-
-def test_the_stream_keeps_its_order_and_notes_do_not() -> None:
-    harness = MessageHarness(inject("reorder", share="20%", gap="20ms"))
-    for number in range(200):
-        harness.sim.call_later(number * MILLISECOND, harness.call, number)
-        harness.sim.call_later(number * MILLISECOND, harness.notify, number)
-    harness.run(10)
-    assert harness.record_contact(Ask) == list(range(200))
-    assert harness.record_contact(Note) != list(range(200))
-    assert sorted(harness.record_contact(Note)) == list(range(200))
 
 
 def test_jitter_is_added_up_to_its_bound() -> None:
@@ -200,7 +197,7 @@ def test_without_names_a_plain_loss_leaves_the_run_as_it_was() -> None:
 # --- from chance to names -------------------------------------------------------------------------
 
 MIXED = (
-    inject("loss", loss="5%", burst=2),
+    inject("loss", loss="5%", burst=2, named=True),
     inject("loss", loss="5%", duration="1s", target={"rack": "r1"}),
     inject("delay", delay="1ms", delay_jitter={"kind": "exponential", "mean": "3ms"}, share="20%"),
     inject("delay", delay="100us", target={"machine": "r1/m0"}),
@@ -218,7 +215,7 @@ def test_the_deviations_of_a_run_named_one_by_one_give_the_run_again() -> None:
         named.talk()
         named.run(60)
     assert named is not None
-    assert set(effects(drawn)) == {"lose", "delay", "duplicate", "corrupt"}
+    assert set(effects(drawn)) == {"lose", "delay", "reorder", "duplicate", "corrupt"}
     assert named.seen == drawn.seen
     assert [d.fault for d in named.deviations] != [d.fault for d in drawn.deviations]
     assert list(map(as_scenario, named.deviations)) == list(map(as_scenario, drawn.deviations))

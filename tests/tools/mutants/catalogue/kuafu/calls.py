@@ -32,11 +32,11 @@ def _retried_elsewhere(patch: Patch, hit: Hit) -> None:
 def _any_incarnation(patch: Patch, hit: Hit) -> None:
     admit = ReplyTable.admit
 
-    def admitted(self: ReplyTable, call: Any, once: Any, now_ns: int) -> bool:
+    def admitted(self: ReplyTable, call: Any, once: Any) -> bool:
         if once.again and once.incarnation != self._incarnation:
             hit()
             once = once._replace(incarnation=self._incarnation)
-        return admit(self, call, once, now_ns)
+        return admit(self, call, once)
 
     patch.setattr(ReplyTable, "admit", admitted)
 
@@ -44,11 +44,11 @@ def _any_incarnation(patch: Patch, hit: Hit) -> None:
 def _no_table(patch: Patch, hit: Hit) -> None:
     admit = ReplyTable.admit
 
-    def admitted(self: ReplyTable, call: Any, once: Any, now_ns: int) -> bool:
+    def admitted(self: ReplyTable, call: Any, once: Any) -> bool:
         if (once.caller, once.number) in self._entries:
             hit()
             return True
-        return admit(self, call, once, now_ns)
+        return admit(self, call, once)
 
     patch.setattr(ReplyTable, "admit", admitted)
 
@@ -56,14 +56,14 @@ def _no_table(patch: Patch, hit: Hit) -> None:
 def _answer_of_the_latest(patch: Patch, hit: Hit) -> None:
     admit = ReplyTable.admit
 
-    def admitted(self: ReplyTable, call: Any, once: Any, now_ns: int) -> bool:
+    def admitted(self: ReplyTable, call: Any, once: Any) -> bool:
         ends = [entry.end for (caller, _), entry in self._entries.items() if caller == once.caller and entry.end]
         if (once.caller, once.number) in self._entries and ends:
             # One answer is kept for each caller.
             hit()
             self._answer(call, *ends[-1])
             return False
-        return admit(self, call, once, now_ns)
+        return admit(self, call, once)
 
     patch.setattr(ReplyTable, "admit", admitted)
 
