@@ -118,10 +118,10 @@ def test_the_log_ends_before_a_torn_record_and_can_be_continued(tmp_path, monkey
 
 
 @pytest.mark.parametrize(
-    ("fault", "calls", "notifications"),
+    ("fault", "calls", "datagrams"),
     [("kind: network-duplicate, share: 100%", 1, 2), ("kind: network-delay, delay: 150ms", 2, 1)],
 )
-def test_the_network_duplicates_one_way_messages_and_only_a_retry_a_call(tmp_path, fault, calls, notifications):
+def test_the_network_duplicates_datagrams_and_only_a_retry_a_call(tmp_path, fault, calls, datagrams):
     server = """
         def ping(self, ping):
             self.note(ping.value)
@@ -129,7 +129,7 @@ def test_the_network_duplicates_one_way_messages_and_only_a_retry_a_call(tmp_pat
         def run(self):
             yield self.call(self.successor, Ping("connect"))
             yield self.timeout("100ms")
-            self.notify(self.successor, Ping("one-way"))
+            self.send_datagram(self.successor, Ping("one-way"))
             for _ in range(2):
                 try:
                     return (yield self.call(self.successor, Ping("call"), timeout="200ms"))
@@ -138,7 +138,7 @@ def test_the_network_duplicates_one_way_messages_and_only_a_retry_a_call(tmp_pat
     """
     handled = [value for _, value in run_ring(tmp_path, server, f"{{{fault}, at: 50ms, target: {{machine: r1/m0}}}}")]
     assert handled.count("call") == calls
-    assert handled.count("one-way") == notifications
+    assert handled.count("one-way") == datagrams
 
 
 def test_a_rejected_write_restarts_the_server(tmp_path):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any
 
 from simpy import Event
@@ -11,9 +12,11 @@ from simpy import Event
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Steps, Stream
 from feitian_sim.kernel.components import PLUGIN
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import require_yield
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.call import CallFailed
+from feitian_sim.kuafu.messages import MAX_DATAGRAM_BYTES, wire_bytes
 from feitian_sim.workloads.servers.events import (
     Operation,
     ProcessEnvironment,
@@ -21,14 +24,16 @@ from feitian_sim.workloads.servers.events import (
     may_fail_unobserved,
     read_duration_ns,
 )
+from feitian_sim.workloads.servers.mailbox import Mailbox
 from feitian_sim.workloads.servers.messages import Directory, copy_message
 
 
 class Client:
     """A process that calls servers. A load creates one with ``context.create_client``; a ``Server`` is one too."""
 
-    def __init__(self, endpoint: Endpoint, directory: Directory, name: str) -> None:
+    def __init__(self, endpoint: Endpoint, directory: Directory, name: str, mailbox: Mailbox | None = None) -> None:
         self.__endpoint = endpoint
+        self.__mailbox = mailbox or Mailbox(endpoint.sim, endpoint.owner, is_open=True)
         self.__directory = directory
         self.__name = name
         self.__sim = endpoint.sim
@@ -65,17 +70,40 @@ class Client:
         return self.__sim.plugins.shared
 
     def call(self, address: str, message: object, timeout: str = "1s") -> Event:
-        """Send ``message`` once. Yield the event to get the reply; it raises ``CallFailed`` if there is none in time."""
+        """Send ``message`` once. Yield the event to get the reply; it raises ``CallFailed`` if there is none in time.
+
+        The timeout does not recall the message: its handler may run at any time after it.
+        """
         require_yield(sys._getframe(1), "call")
         timeout_ns = read_duration_ns(timeout, "the timeout of call")
         sent = self.__prepare(address, message)
         ended = may_fail_unobserved(Operation(self.__sim, "call"))
-        self.__endpoint.call(address, sent, timeout_ns, ended.succeed, lambda error: ended.fail(CallFailed(error)))
+        self.__endpoint.call(
+            address,
+            sent,
+            timeout_ns,
+            lambda reply: self.__mailbox.put(partial(ended.succeed, reply), is_reply=True),
+            lambda error: self.__mailbox.put(partial(ended.fail, CallFailed(error)), is_reply=True),
+        )
         return ended
 
     def notify(self, address: str, message: object) -> Event:
-        """Send a one-way message, which may be lost or duplicated. The event is triggered at once; it needs no yield."""
+        """Send a one-way message, which arrives at most once, in order with calls and replies. It needs no yield."""
         self.__endpoint.notify(address, self.__prepare(address, message))
+        return self.__sim.timeout(0)
+
+    def send_datagram(self, address: str, message: object) -> Event:
+        """Send a one-way message of at most 65,507 bytes, which may be lost, duplicated and reordered.
+
+        It needs no yield.
+        """
+        sent = self.__prepare(address, message)
+        if wire_bytes(sent) > MAX_DATAGRAM_BYTES:
+            raise PluginError(
+                f"{type(sent).__name__} has {wire_bytes(sent):,} bytes, and a datagram at most {MAX_DATAGRAM_BYTES:,}: "
+                "split the message, or send it with notify"
+            )
+        self.__endpoint.send_datagram(address, sent)
         return self.__sim.timeout(0)
 
     def __prepare(self, address: str, message: object) -> object:

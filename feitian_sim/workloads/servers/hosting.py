@@ -6,6 +6,7 @@ import re
 from annotationlib import Format
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from inspect import getmembers_static, isgenerator, signature
 from types import MappingProxyType
 
@@ -22,7 +23,8 @@ from feitian_sim.kuafu.facts import LeadershipExposed
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.workloads.servers.events import LocalOperation
-from feitian_sim.workloads.servers.messages import Directory, Service, copy_message, is_message, list_handled
+from feitian_sim.workloads.servers.mailbox import Mailbox
+from feitian_sim.workloads.servers.messages import Directory, Service, copy_message, copy_value, is_message, list_handled
 from feitian_sim.workloads.servers.server import RESERVED_NAMES, Server
 
 #: Every user and module has this permission in a scenario with a custom load.
@@ -43,7 +45,8 @@ class HostedServer:
 
     # Of the current or last incarnation; set from the first start on.
     _server: Server
-    _started: Event
+    _mailbox: Mailbox
+    _has_started: bool
 
     def __init__(
         self,
@@ -58,7 +61,7 @@ class HostedServer:
         self._handlers = _find_handlers(server_class)
         self._settings = {name: _freeze(value) for name, value in settings.items()}
         for name in settings:
-            if hasattr(Server, name) or callable(getattr(server_class, name, None)):
+            if (hasattr(Server, name) and name != "drop_expired") or callable(getattr(server_class, name, None)):
                 raise PluginError(f"the setting {name} clashes with a member of the server: choose another name")
         directory.services[process.address] = Service(server_class.__name__, self._handlers)
         for message_class in self._handlers:
@@ -68,7 +71,7 @@ class HostedServer:
     @property
     def is_leader(self) -> bool:
         """Whether the server runs, and says that it leads."""
-        if not self.process.alive or not self._started.triggered:
+        if not self.process.alive or not self._has_started:
             return False
         is_leader = self._server.is_leader
         return bool(is_leader() if callable(is_leader) else is_leader)
@@ -76,11 +79,14 @@ class HostedServer:
     def _boot(self) -> None:
         process = self.process
         disk = next(iter(process.machine.disks), None)
-        self._server = self._server_class(process.endpoint, self._directory, process.daemon.name, disk)
+        self._has_started = False
+        self._mailbox = Mailbox(process.machine.sim, process.owner, is_open=False)
+        self._server = self._server_class(process.endpoint, self._directory, process.daemon.name, self._mailbox, disk)
         vars(self._server).update(self._settings)
-        self._started = process.machine.sim.event()
+        # Only an assignment reaches the endpoint, and the value may be that of the class or of a setting.
+        self._server.drop_expired = self._server.drop_expired
         for message_class in self._handlers:
-            process.endpoint.subscribe(message_class, self._receive_notification, _ANY_CALLER)
+            process.endpoint.subscribe(message_class, self._receive_one_way, _ANY_CALLER)
         process.machine.sim.trace(LeadershipExposed, process.address, lambda: self.is_leader)
         process.owner.process(self._start())
 
@@ -88,19 +94,22 @@ class HostedServer:
         steps = self._server.start()
         if isgenerator(steps):
             yield from _restrict_to_local_operations(steps)
-        self._started.succeed()
+        self._has_started = True
+        self._mailbox.open()
 
     def _receive_call(self, call: IncomingCall) -> None:
-        self.process.owner.process(self._handle(call.message, call))
+        self._mailbox.put(partial(self.process.owner.process, self._handle(call.message, call)))
 
-    def _receive_notification(self, sender: str, message: object) -> None:
-        self.process.owner.process(self._handle(message, None))
+    def _receive_one_way(self, sender: str, message: object) -> None:
+        # The duplicates of a datagram are one object, which a handler may change.
+        self._mailbox.put(partial(self.process.owner.process, self._handle(copy_value(message), None)))
 
     def _handle(self, message: object, call: IncomingCall | None) -> Steps:
         server = self._server
-        if not self._started.processed:
-            yield self._started
         if call is not None:
+            if server.drop_expired and call.has_expired:
+                call.expire()
+                return
             # In a ring, a handler waits for requests of its own class, which a full inbox would hold back for ever.
             call.server.release_inbox(call)
         name = self._handlers[type(message)]

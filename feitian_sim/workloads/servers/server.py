@@ -18,6 +18,7 @@ from feitian_sim.kuafu.messages import wire_bytes
 from feitian_sim.workloads.servers.client import Client
 from feitian_sim.workloads.servers.events import LocalOperation, read_duration_ns
 from feitian_sim.workloads.servers.flushes import SharedFlushes
+from feitian_sim.workloads.servers.mailbox import Mailbox
 from feitian_sim.workloads.servers.messages import Directory, copy_value, read_size_bytes
 
 
@@ -35,9 +36,12 @@ class Server(Client):
 
     #: Set this while the server leads its role. It serves only the fault targets ``leader`` and ``follower``.
     is_leader: bool = False
+    #: Whether to drop a call whose timeout, counted from its reading by this server, ends before its handler starts.
+    drop_expired: bool = False
 
-    def __init__(self, endpoint: Endpoint, directory: Directory, name: str, disk: Disk | None) -> None:
-        super().__init__(endpoint, directory, name)
+    def __init__(self, endpoint: Endpoint, directory: Directory, name: str, mailbox: Mailbox, disk: Disk | None) -> None:
+        super().__init__(endpoint, directory, name, mailbox)
+        self.__endpoint = endpoint
         self.__sim = endpoint.sim
         self.__owner = endpoint.owner
         self.__log_name = name
@@ -52,6 +56,10 @@ class Server(Client):
     def __setattr__(self, name: str, value: object) -> None:
         if name in RESERVED_NAMES:
             raise PluginError(f"self.{name} clashes with a member of Server: choose another name")
+        if name == "drop_expired":
+            if not isinstance(value, bool):
+                raise PluginError(f"{type(self).__name__}.drop_expired must be True or False, not {value!r}")
+            self.__endpoint.drops_expired = value
         super().__setattr__(name, value)
         if name == "is_leader":
             self.__sim.trace(LeadershipAssigned, self.address)
@@ -124,4 +132,4 @@ class Server(Client):
 
 
 #: The members that a user's class, its attributes and its settings must not replace.
-RESERVED_NAMES = frozenset(name for name in dir(Server) if not name.startswith("_")) - {"start", "is_leader"}
+RESERVED_NAMES = frozenset(name for name in dir(Server) if name[0] != "_") - {"start", "is_leader", "drop_expired"}
