@@ -252,6 +252,10 @@ class ResourceClient:
         self._progress, self._has_progress = progress, True
         self._flush_soon()
 
+    def record_adoption(self, unit: int, machine: str) -> None:
+        """Add to ``holdings`` the resource unit of a predecessor's worker that the first registration did not list."""
+        self._holdings[unit, machine] = self._holdings.get((unit, machine), 0) + 1
+
     def record_release(self, unit: int, machine: str, count: int) -> None:
         """Remove from ``holdings`` the resource units whose workers have exited or were stopped.
 

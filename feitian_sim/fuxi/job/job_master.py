@@ -542,6 +542,16 @@ class JobMaster:
             self._adopt_worker(machine, state, now_ns)
         self.on_results(machine, kept, now_ns)
 
+    def adopt_late(self, machine: int, states: Sequence[WorkerState], kept: Iterable[Result], now_ns: int) -> None:
+        """Adopt workers that turn up after recovery, and cancel the requests for workers in their place."""
+        numbers = {state.worker for state in states}
+        for state in states:
+            self._adopt_worker(machine, state, now_ns)
+            self.pool.mark_changed(state.unit - 1)
+        self.on_results(machine, [result for result in kept if result.worker in numbers], now_ns)
+        if machine in self.pool.disabled_machines:
+            self.on_machine_disabled(machine, now_ns)
+
     def _adopt_worker(self, machine: int, state: WorkerState, now_ns: int) -> None:
         """Adopt a worker with the attempt that it runs. Stop the worker if that attempt is not needed."""
         if state.worker in self.pool.workers:

@@ -352,6 +352,20 @@ class JobServer(AppMasterServer):
         if not core.is_held:
             self._execute_effects()
 
+    def _adopt_late(self, machine: str, reply: WorkerList) -> None:
+        """Adopt the workers of a predecessor that the FuxiMaster had not listed at this JobMaster's start.
+
+        A FuxiMaster that is cut off lists only its own side of the partition, while the predecessor works on the other.
+        """
+        if states := [state for state in reply.workers if self.core.pool.can_adopt(state.worker)]:
+            for state in states:
+                self.link.record_adoption(state.unit, machine)
+            self.update_core("adopt_late", self._get_place(machine), states, reply.kept)
+
+    def _stop_orphans(self, machine: str, reply: WorkerList) -> None:
+        self._adopt_late(machine, reply)
+        super()._stop_orphans(machine, reply)
+
     def _finish_recovery(self) -> None:
         for task in self.core.tasks if self.core is not None and self.core.is_held else ():
             if task.plan.is_gang and any(unit == task.number + 1 for unit, _ in self._held or ()):
@@ -388,6 +402,7 @@ class JobServer(AppMasterServer):
 
     def _reconcile_machine(self, place: int, known: list[int], reply: WorkerList) -> None:
         """Reconcile workers with a machine's reply; ``known`` workers missing from the reply count as gone."""
+        self._adopt_late(self._get_machine_name(place), reply)
         units = {state.worker: state.unit for state in reply.workers}
         self.update_core("on_results", place, reply.kept)
         self.update_core("on_workers_gone", place, [number for number in known if number not in units], "vanished")

@@ -40,6 +40,8 @@ class WorkerPool:
         self.effects = Effects()
         self.workers: dict[int, Worker] = {}
         self._on_machine: dict[int, dict[int, None]] = {}
+        # Workers of predecessors that were adopted, and have been removed since.
+        self._dismissed: set[int] = set()
         #: Machines on which nothing new is to run.
         self.disabled_machines: dict[int, None] = {}
         #: (machine, task) -> how many workers are to be given back there, each after its present instance.
@@ -235,6 +237,8 @@ class WorkerPool:
     def remove(self, worker: Worker) -> None:
         """Remove a worker that has ended."""
         del self.workers[worker.number]
+        if not self.is_own_worker(worker.number):
+            self._dismissed.add(worker.number)
         neighbors = self._on_machine[worker.machine]
         del neighbors[worker.number]
         if not neighbors:
@@ -278,6 +282,10 @@ class WorkerPool:
     def is_own_worker(self, number: int) -> bool:
         """Return whether worker ``number`` was started by this JobMaster rather than by a predecessor."""
         return number >= self._attempt * WORKERS_PER_ATTEMPT
+
+    def can_adopt(self, number: int) -> bool:
+        """Return whether a predecessor started worker ``number``, and this JobMaster has never had it."""
+        return not (self.is_own_worker(number) or number in self.workers or number in self._dismissed)
 
     # Gangs
 
