@@ -126,6 +126,11 @@ class ServiceClient:
         until_ns = self.policy.start(self.sim.now, until_ns)
         self._request(_PendingRequest(key, write, body, size_bytes, until_ns, done, self))
 
+    @property
+    def date_ns(self) -> int:
+        """The time of day by the clock of the client's machine."""
+        return self._endpoint.machine.clock.wall_ns
+
     def name_attempt(self, key: bytes) -> str:
         """Return the state, for ``Simulation.blame``, that starts whenever a request for this key is retried."""
         return f"{self._endpoint.identity} requests {key.hex()}"
@@ -154,15 +159,15 @@ class ServiceClient:
         if row.worker == NO_WORKER:
             self.retry(requested, is_sent=False)
             return
-        deadline_ns = self.policy.timeout_ns(now_ns, requested.until_ns)
+        timeout_ns = self.policy.timeout_ns(now_ns, requested.until_ns)
         message: Request | ReadRequest
         if requested.write:
-            until_ns = now_ns + deadline_ns
-            message = Request(self._app, row.worker, requested.key, True, requested.body, requested.size_bytes, until_ns)
+            key, body, size_bytes = requested.key, requested.body, requested.size_bytes
+            message = Request(self._app, row.worker, key, True, body, size_bytes, timeout_ns, requested.may_have_run)
         else:
             message = ReadRequest(self._app, row.worker, requested.key, requested.body, requested.size_bytes)
         self._endpoint.call(
-            format_workers_address(row.machine), message, deadline_ns, requested.on_reply, requested.on_error
+            format_workers_address(row.machine), message, timeout_ns, requested.on_reply, requested.on_error
         )
 
     def retry(self, requested: _PendingRequest, error: Answered | None = None, *, is_sent: bool = True) -> None:

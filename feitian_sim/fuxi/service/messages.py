@@ -135,8 +135,8 @@ class Request:
     permission ``write`` on the resource that this returns, otherwise on the application. The resource is derived from the
     body's content, so that it cannot be wrong.
 
-    ``until_ns``: after this time the client retries or has given up. Nothing may be decided for this try later, since
-    another try may have been answered.
+    ``timeout_ns``: how long the client waits for this try. A program may drop a try that has waited so long in its own
+    queue. ``is_retry``: whether an earlier try may still arrive, even after this one has been answered.
     """
 
     app: str
@@ -145,7 +145,8 @@ class Request:
     write: bool = False
     body: Any = None
     wire_bytes: int = 256
-    until_ns: int = NEVER
+    timeout_ns: int = NEVER
+    is_retry: bool = False
 
     @property
     def payload_type(self) -> type:

@@ -14,7 +14,7 @@ from feitian_sim.services.oss.errors import (
     OPERATION_ABORTED,
     OssError,
 )
-from feitian_sim.services.oss.index import BUCKETS, CLOSED_NS, Index, decode_bucket
+from feitian_sim.services.oss.index import BUCKETS, CLOSED_NS, Index, decode_bucket, require_closed
 from feitian_sim.services.oss.names import check_bucket_name
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
@@ -32,11 +32,11 @@ class Buckets:
     def create(self, requested: m.CreateBucket) -> Generator[Any, Any, m.Done]:
         """Create a bucket."""
         check_bucket_name(requested.bucket)
-        bucket_id = requested.request or self._index.allocate_stamp()
+        bucket_id = requested.request.name or self._index.allocate_stamp()
         row: Row = {"id": bucket_id, "versioning": requested.versioning, "created": self._sim.now}
         write = RowWrite("put", (requested.bucket,), row, condition=Condition(exists=False))
         try:
-            yield from self._index.tables.write_once(BUCKETS, write, requested.request, final=True)
+            yield from self._index.write_once(BUCKETS, write, requested.request, final=True)
         except OtsError as error:
             if error.code not in (CONDITION_FAILED, REJECTED_BEFORE):
                 raise
@@ -52,7 +52,7 @@ class Buckets:
             if (yield from self._index.is_empty(bucket)):
                 if self._sim.now > closed_until_ns - CLOSED_NS // 2:
                     raise OssError(OPERATION_ABORTED, f"bucket {requested.bucket} could not be deleted in time")
-                closed = Condition(equals=(("id", bucket.id), ("closed_until", closed_until_ns)))
+                closed = require_closed(bucket, closed_until_ns)
                 yield from self._index.tables.delete(BUCKETS, (requested.bucket,), closed)
                 return m.Done()
             yield from self._index.change_bucket(bucket, {"closed_until": 0})

@@ -5,7 +5,7 @@ with a ``code`` of the real service (:mod:`.errors`). If the code is in ``UNCERT
 may do so later. :meth:`ObjectClient.request` is the underlying callback API for one request.
 
 A request goes to one of the servers, and is retried on another under the client policy. A write keeps its request id
-across retries, so the index applies it only once.
+and its date across retries, so the index applies it only once.
 
 Objects larger than the configured ``part`` size are transferred in parts, several at once.
 
@@ -101,6 +101,7 @@ class ObjectClient:
         balance: BalanceName = "least-outstanding",
     ) -> None:
         self._sim = endpoint.sim
+        self._clock = endpoint.machine.clock
         stream = self._sim.stream("oss.client", name, "backoff")
         self._caller = ServiceCaller(
             endpoint, resolver, stream, balance=balance, retry=config, service=SERVICE, is_of_workload=bool(load)
@@ -117,7 +118,8 @@ class ObjectClient:
         """Send a request; ``done`` gets the answer or an :class:`OssError`, at the latest at the time ``until_ns``."""
         if hasattr(message, "request"):
             self._requests += 1
-            message = replace(message, request=f"{self.name.replace('/', '.')}~{self._requests}")
+            name = f"{self.name.replace('/', '.')}~{self._requests}"
+            message = replace(message, request=m.RequestId(name, self._clock.wall_ns))
         has_limit = until_ns is not None or self._config.deadline or self._config.attempt_timeout
         if isinstance(message, _TRANSFERS) and not has_limit:
             message = replace(message, has_idle_timeout=True)

@@ -2,7 +2,7 @@
 
 An overdue intent log entry belongs to a server that has died or given up. The index then shows whether a file belongs to
 an object, and how much of a shared (multi-object) file is live. Every step is idempotent, so several servers may collect
-at the same time.
+at the same time. The server may only be slow, so its writes are fenced before the index is read.
 """
 
 from __future__ import annotations
@@ -81,7 +81,9 @@ class Collector:
             return (yield from self._count_again(what))
         if key == NO_OBJECT:
             yield from self._finish_shared(what)
-        elif (yield from self._is_named(what, key, upload)):
+            return True
+        yield from self._uploads.fence_part(key, upload, what) if upload else self._space.fence(what, [key])
+        if (yield from self._is_named(what, key, upload)):
             yield from self._intents.remove(what)
         else:
             yield from self._space.delete_file(what)
@@ -133,16 +135,18 @@ class Collector:
                 return
             if rejected.code != "sealed":
                 raise
-        yield from self._rewrite(path)
+        yield from self._rewrite(path, may_have_writer=not self._preloaded.get_file_size_bytes(path))
 
     def rewrite(self, path: str) -> Steps:
         """Compact a full shared file: move its live data and delete it, unless another server is doing that."""
         if (yield from self._intents.claim(path)):
             yield from self._rewrite(path)
 
-    def _rewrite(self, path: str) -> Steps:
+    def _rewrite(self, path: str, *, may_have_writer: bool = False) -> Steps:
         row: Any = yield from self._index.tables.get(FILES, (path,))
         records = yield from self._read(path)
+        if may_have_writer:
+            yield from self._space.fence(path, _list_keys(_decode_records(records)))
         living = yield from self._list_live_records(path, records)
         size_bytes, live_bytes = sum_extent_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
         if row is not None and live_bytes >= self._config.rewrite_threshold * size_bytes > 0:
@@ -170,14 +174,9 @@ class Collector:
 
     def _list_live_records(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[LiveRecord]]:
         """Return the live records of a shared file: those that objects still reference."""
-        reported: dict[int, tuple[Content, RowKey]] = {}
-        offset_bytes = 0
-        for record in records:
-            content, (first, rest) = from_record(record.value)
-            reported[offset_bytes] = content, (first, rest)
-            offset_bytes += record.length_bytes
+        reported = _decode_records(records)
         live_records: list[LiveRecord] = []
-        keys = list(dict.fromkeys(key for _, key in reported.values()))
+        keys = _list_keys(reported)
         for at in range(0, len(keys), _AT_ONCE):
             batch = keys[at : at + _AT_ONCE]
             rows = yield from self._index.tables.get_batch(OBJECTS, batch)
@@ -195,4 +194,19 @@ class Collector:
             # The object may have been deleted meanwhile.
             return found.move_piece(piece, written.pieces) if piece in found.pieces else found
 
-        yield from self._files.commit(written, lambda: self._space.change(key, move_piece))
+        yield from self._files.commit(written, key, lambda: self._space.change(key, move_piece, files=written.files))
+
+
+def _decode_records(records: Sequence[Extent]) -> dict[int, tuple[Content, RowKey]]:
+    """Return the content of each record of a shared file and the key of its object, by offset."""
+    decoded: dict[int, tuple[Content, RowKey]] = {}
+    offset_bytes = 0
+    for record in records:
+        content, (first, rest) = from_record(record.value)
+        decoded[offset_bytes] = content, (first, rest)
+        offset_bytes += record.length_bytes
+    return decoded
+
+
+def _list_keys(decoded: dict[int, tuple[Content, RowKey]]) -> list[RowKey]:
+    return list(dict.fromkeys(key for _, key in decoded.values()))

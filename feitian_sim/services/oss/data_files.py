@@ -5,6 +5,9 @@ full or old. Larger objects, and the parts of uploads, have a file each.
 
 A server that dies can leave orphaned files. So it writes an intent log entry before creating a file, and removes the
 entry when the index references the file (:mod:`.intent_log`).
+
+A write to the index that has timed out can still arrive. So its row is fenced before its data counts as unused
+(:meth:`.Space.fence`): by the server when it closes a shared file, and otherwise by the collector.
 """
 
 from __future__ import annotations
@@ -43,7 +46,7 @@ def format_path_prefix(kind: str, server: str) -> str:
 class SharedFile:
     """Shared file: a log file to which this server appends small objects."""
 
-    __slots__ = ("path", "size_bytes", "started_ns", "unsettled", "unused_bytes", "waiting", "writer")
+    __slots__ = ("path", "size_bytes", "started_ns", "uncertain", "unsettled", "unused_bytes", "waiting", "writer")
 
     def __init__(self, path: str, writer: LogWriter, started_ns: int) -> None:
         self.path = path
@@ -54,6 +57,8 @@ class SharedFile:
         self.unused_bytes = 0
         #: Records of which it is not yet known whether the index will reference them.
         self.unsettled = 0
+        #: The objects whose writes to the index have an unknown outcome.
+        self.uncertain: dict[RowKey, None] = {}
         #: Triggered when no record is unsettled, if a process waits for that.
         self.waiting: CallEvent | None = None
 
@@ -65,6 +70,11 @@ class Written:
     pieces: tuple[Piece, ...]
     until_ns: int
     shared: SharedFile | None = None
+
+    @property
+    def files(self) -> tuple[str, ...]:
+        """The paths of the files that hold the data."""
+        return tuple([piece.file for piece in self.pieces])
 
 
 class DataFiles:
@@ -88,7 +98,7 @@ class DataFiles:
         self._intents = intents
         self._space = space
         # A shared file is closed after this time. Writes that started twice as long ago are no longer sent to the index.
-        # So the last write has ended when the file's note is due.
+        # So the last write has ended or timed out when the file's note is due.
         self._timeout_ns = (config.space.collect_after - index_timeout_ns) // 2
         self._config = config
         self._name = name
@@ -153,9 +163,9 @@ class DataFiles:
         return self._record_write((piece,), shared.started_ns + 2 * self._timeout_ns, shared)
 
     def commit(
-        self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]
+        self, written: Written, key: RowKey, naming: Callable[[], Generator[Any, Any, bool | None]]
     ) -> Generator[Any, Any, bool | None]:
-        """Commit written data to the index by running ``naming()``, and release the data if it is not committed.
+        """Commit the data of the object ``key`` to the index by running ``naming()``; release it if that fails.
 
         Return the result of ``naming()``: whether the index references the data, or None if that is unknown.
         """
@@ -167,6 +177,8 @@ class DataFiles:
             raise
         except SimulatedError:
             # The index may reference it, now or later: the collector finds out.
+            if written.shared is not None:
+                written.shared.uncertain[key] = None
             self._settle(written, is_named=None)
             raise
         self._settle(written, is_named=is_named)
@@ -183,7 +195,7 @@ class DataFiles:
         elif is_named is False:
             self._space.release(written.pieces)
         elif is_named:
-            self._intents.remove_in_background([piece.file for piece in written.pieces])
+            self._intents.remove_in_background(written.files)
 
     # Shared files
 
@@ -230,7 +242,8 @@ class DataFiles:
             yield shared.waiting
         try:
             yield from shared.writer.close()
-        except PanguError:
+            yield from self._space.fence(shared.path, list(shared.uncertain))
+        except SimulatedError:
             # The collector seals it.
             return
         yield from self._space.is_full(shared.path, shared.size_bytes, shared.unused_bytes)

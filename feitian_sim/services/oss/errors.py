@@ -33,13 +33,16 @@ INTERNAL_ERROR = "InternalError"
 OPERATION_ABORTED = "OperationAborted"
 #: The client got no answer: a write may have taken effect.
 REQUEST_TIMEOUT = "RequestTimeout"
+#: The request is older than the outcomes that the index remembers: an earlier attempt may have taken effect.
+REQUEST_TOO_OLD = "RequestTimeTooSkewed"
 #: No server could be reached, the servers are overloaded, or the client's circuit breaker is open: nothing was done.
 SERVICE_UNAVAILABLE = "ServiceUnavailable"
 
 #: After these errors a write may have taken effect, or may do so later.
-UNCERTAIN = (INTERNAL_ERROR, REQUEST_TIMEOUT)
+UNCERTAIN = (INTERNAL_ERROR, REQUEST_TIMEOUT, REQUEST_TOO_OLD)
 
-#: The codes that servers return. Clients generate the others, also for a call that the guard denies.
+#: The codes that servers return, except to a request that is too old. Clients generate the others, also for a call that
+#: the guard denies.
 SERVER_ERRORS = (
     BUCKET_ALREADY_EXISTS, BUCKET_NOT_EMPTY, ENTITY_TOO_SMALL, INVALID_ARGUMENT, INVALID_BUCKET_NAME,
     INVALID_OBJECT_NAME, INVALID_PART, INVALID_PART_ORDER, INVALID_RANGE, METHOD_NOT_ALLOWED, NO_SUCH_BUCKET, NO_SUCH_KEY,

@@ -28,6 +28,7 @@ from feitian_sim.kernel import MINUTE, Owner, Simulation, Steps, record
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
+from feitian_sim.services.oss.messages import NO_REQUEST, RequestId
 from feitian_sim.services.oss.names import (
     RowKey,
     build_index_path,
@@ -68,7 +69,7 @@ class Bucket:
     id: str
     versioning: Versioning
     created_ns: int
-    #: Until then it is being deleted: nothing can be written to it.
+    #: Unless 0, it is being deleted: nothing can be written to it. From this time on, any server may reopen it.
     closed_until_ns: int
     read_ns: int
 
@@ -115,6 +116,16 @@ class Index:
         self._stamps += 1
         return f"{self._name}.{self._stamps}"
 
+    def write_once(
+        self, table: str, write: RowWrite, request: RequestId, *, final: bool = False, files: tuple[str, ...] = ()
+    ) -> Generator[Any, Any, bool]:
+        """Apply a write at most once for a client's request, and return whether this call applied it.
+
+        ``files``: the new files that the write references. Whoever deletes one as unused first sets a fence with its path
+        on the row, so that the write fails if it is still on its way.
+        """
+        return self.tables.write_once(table, write, request.name, final=final, date_ns=request.date_ns, fences=files)
+
     # Buckets
 
     def resolve_bucket(
@@ -132,10 +143,24 @@ class Index:
         if row is None:
             raise OssError(NO_SUCH_BUCKET, f"there is no bucket {name}")
         bucket = decode_bucket(name, row, read_ns)
+        if 0 < bucket.closed_until_ns <= read_ns:
+            yield from self._reopen_bucket(bucket, until_ns)
+            return (yield from self.resolve_bucket(name, fresh=True, until_ns=until_ns))
         # A closed bucket may be deleted, and its name reused, at any moment.
-        if read_ns >= bucket.closed_until_ns:
+        if not bucket.closed_until_ns:
             self._buckets[name] = bucket
         return bucket
+
+    def _reopen_bucket(self, bucket: Bucket, until_ns: int | None) -> Steps:
+        """Call off an overdue deletion. Its last write may still be on its way, and then finds the row changed."""
+        closed = require_closed(bucket, bucket.closed_until_ns)
+        try:
+            yield from self.tables.limit_to_deadline(until_ns).update(
+                BUCKETS, (bucket.name,), {"closed_until": 0}, condition=closed
+            )
+        except OtsError as error:
+            if error.code != CONDITION_FAILED:
+                raise
 
     def _is_expired(self, bucket: Bucket, at_ns: int) -> bool:
         return at_ns - bucket.read_ns >= self._remember_ns
@@ -165,15 +190,13 @@ class Index:
         self._unanswered.add(name)
         self._refreshes[name].arrived(None)
 
-    def resolve_bucket_for_write(self, name: str, key: str, request: str) -> Generator[Any, Any, Bucket]:
+    def resolve_bucket_for_write(self, name: str, key: str, request: RequestId) -> Generator[Any, Any, Bucket]:
         """Look up a bucket for a request that writes the object ``key``.
 
         Raises :class:`OssError` if the bucket is being deleted, unless another attempt has applied the request.
         """
         bucket = yield from self.resolve_bucket(name)
-        if self._sim.now < bucket.closed_until_ns and not (
-            yield from self.was_done(build_object_key(bucket, key), request)
-        ):
+        if bucket.closed_until_ns and not (yield from self.was_done(build_object_key(bucket, key), request)):
             raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
         return bucket
 
@@ -187,22 +210,22 @@ class Index:
             if current.id != bucket.id:
                 return False
             bucket = current
-            if self._sim.now < bucket.closed_until_ns:
+            if bucket.closed_until_ns:
                 # The outcome of the deletion decides.
                 yield self._sim.timeout(self._remember_ns)
         return True
 
     def close_bucket(self, bucket: Bucket, until_ns: int) -> Steps:
         """Close a bucket to writes before its deletion, and wait until every server has stopped writing."""
-        if self._sim.now < bucket.closed_until_ns:
+        if bucket.closed_until_ns:
             raise OssError(OPERATION_ABORTED, f"bucket {bucket.name} is being deleted")
         yield from self.change_bucket(bucket, {"closed_until": until_ns})
 
-    def change_bucket(self, bucket: Bucket, cells: Row, request: str = "") -> Steps:
+    def change_bucket(self, bucket: Bucket, cells: Row, request: RequestId = NO_REQUEST) -> Steps:
         """Update a bucket's row once per ``request`` id, and wait until every server's cached copy has expired."""
         same = Condition(equals=(("id", bucket.id),))
         try:
-            yield from self.tables.write_once(BUCKETS, RowWrite("update", (bucket.name,), cells, condition=same), request)
+            yield from self.write_once(BUCKETS, RowWrite("update", (bucket.name,), cells, condition=same), request)
         except OtsError as error:
             if error.code == CONDITION_FAILED:
                 raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted") from None
@@ -254,7 +277,8 @@ class Index:
         key: RowKey,
         decide: Callable[[ObjectRow], ObjectRow],
         prepare: Callable[[ObjectRow, ObjectRow], Steps],
-        request: str = "",
+        request: RequestId = NO_REQUEST,
+        files: tuple[str, ...] = (),
     ) -> Generator[Any, Any, Change | None]:
         """Change an object with one conditional write of its index row.
 
@@ -264,15 +288,17 @@ class Index:
 
         ``request``: the client's request id. Another server may be executing a retry of the same request. The change is
         applied at most once; if this call changes nothing, no other server can apply the request later.
+        ``files``: see :meth:`write_once`.
         """
-        return (yield from self._conflicts.run(key, partial(self._try_change, key, decide, prepare, request)))
+        return (yield from self._conflicts.run(key, partial(self._try_change, key, decide, prepare, request, files)))
 
     def _try_change(
         self,
         key: RowKey,
         decide: Callable[[ObjectRow], ObjectRow],
         prepare: Callable[[ObjectRow, ObjectRow], Steps],
-        request: str,
+        request: RequestId,
+        files: tuple[str, ...],
     ) -> Generator[Any, Any, Change | None]:
         """Make one attempt of :meth:`change`. Raises :class:`Conflict` if the row changes meanwhile."""
         before = yield from self.read_object_row(key)
@@ -292,7 +318,7 @@ class Index:
         after = replace(after, stamp=self.allocate_stamp())
         yield from prepare(before, after)
         try:
-            is_done = yield from self._write(key, before, after, request)
+            is_done = yield from self._write(key, before, after, request, files)
         except OtsError as error:
             if error.code == REJECTED_BEFORE:
                 raise OssError(OPERATION_ABORTED, "another server has refused this request") from None
@@ -302,20 +328,22 @@ class Index:
         # If it was done before, that may have been this very write, whose answer was lost.
         return Change(before, after, is_done or (yield from self.read_object_row(key)).stamp == after.stamp)
 
-    def was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
+    def was_done(self, key: RowKey, request: RequestId) -> Generator[Any, Any, bool]:
         """Return whether a request's change was already applied; if not, prevent any server from applying it."""
-        if not request:
+        if not request.name:
             return False
         never = RowWrite("update", key, {}, condition=Condition(equals=((STAMP, ""),)))
         try:
-            yield from self.tables.write_once(OBJECTS, never, request, final=True)
+            yield from self.write_once(OBJECTS, never, request, final=True)
         except OtsError as error:
             if error.code not in (CONDITION_FAILED, REJECTED_BEFORE):
                 raise
             return False
         return True
 
-    def _write(self, key: RowKey, before: ObjectRow, after: ObjectRow, request: str) -> Generator[Any, Any, bool]:
+    def _write(
+        self, key: RowKey, before: ObjectRow, after: ObjectRow, request: RequestId, files: tuple[str, ...]
+    ) -> Generator[Any, Any, bool]:
         """Replace ``before`` with ``after`` if the row is unchanged; False if the request was applied before."""
         unchanged = Condition(equals=((STAMP, before.stamp),)) if before.versions else Condition(exists=False)
         if after.versions:
@@ -323,7 +351,14 @@ class Index:
             write = RowWrite("update", key, cells, drop, unchanged)
         else:
             write = RowWrite("delete", key, condition=unchanged)
-        return (yield from self.tables.write_once(OBJECTS, write, request or after.stamp))
+        return (
+            yield from self.write_once(OBJECTS, write, request if request.name else RequestId(after.stamp), files=files)
+        )
+
+
+def require_closed(bucket: Bucket, until_ns: int) -> Condition:
+    """Return the condition that a bucket is still closed for the deletion that has closed it until ``until_ns``."""
+    return Condition(equals=(("id", bucket.id), ("closed_until", until_ns)))
 
 
 def build_object_key(bucket: Bucket, name: str) -> RowKey:

@@ -61,7 +61,7 @@ def check_dedup_window(scenario: LintContext) -> Iterator[Problem]:
     if oss is not None and ots is not None and oss.client.request_ns(0, None) > ots.storage.dedup_window:
         yield scenario.create_problem(
             ("oss", "client", "deadline" if oss.client.deadline else "request_deadline"),
-            "a late retry may repeat a write, or report it as failed: raise ots.storage.dedup_window above this deadline",
+            "a late retry may end with an unknown outcome: raise ots.storage.dedup_window above this deadline",
         )
 
 

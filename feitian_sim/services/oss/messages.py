@@ -14,6 +14,21 @@ MAX_PARTS = 10_000
 
 
 @record
+class RequestId:
+    """Identifies a write in all its attempts, at any server. ``date_ns``: when it was made, by the client's wall clock.
+
+    The index remembers the outcome of a request for a limited time, and rejects a later attempt by its date.
+    """
+
+    name: str
+    date_ns: int | None = None
+
+
+#: A write that is not deduplicated across servers.
+NO_REQUEST = RequestId("")
+
+
+@record
 class Conditions:
     """Preconditions of a request; if one fails, the request has no effect.
 
@@ -38,8 +53,7 @@ class CreateBucket:
 
     bucket: str
     versioning: Versioning = ""
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
 
 @record
@@ -55,7 +69,7 @@ class SetVersioning:
 
     bucket: str
     versioning: Versioning
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
 
 @record
@@ -95,8 +109,7 @@ class PutObject:
     key: str
     content: Content
     conditions: Conditions | None = None
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
     #: See :mod:`feitian_sim.kuafu.call`.
     has_idle_timeout: bool = False
 
@@ -169,8 +182,7 @@ class DeleteObject:
     key: str
     version: str = ""
     conditions: Conditions | None = None
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
 
 @record
@@ -179,8 +191,7 @@ class DeleteObjects:
 
     bucket: str
     keys: tuple[str, ...]
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
     @property
     def wire_bytes(self) -> int:
@@ -211,8 +222,7 @@ class CopyObject:
     source_version: str = ""
     #: For the source.
     conditions: Conditions | None = None
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
 
 @record
@@ -270,8 +280,7 @@ class InitiateUpload:
 
     bucket: str
     key: str
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
 
 @record
@@ -290,8 +299,7 @@ class UploadPart:
     upload: str
     number: int
     content: Content
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
     #: See :mod:`feitian_sim.kuafu.call`.
     has_idle_timeout: bool = False
 
@@ -319,8 +327,7 @@ class CompleteUpload:
     upload: str
     parts: tuple[tuple[int, str], ...]
     conditions: Conditions | None = None
-    #: Request id: the same in all retries, also at other servers.
-    request: str = ""
+    request: RequestId = NO_REQUEST
 
     @property
     def wire_bytes(self) -> int:

@@ -4,7 +4,7 @@ A write puts the bytes into files of Pangu first, and then references them in th
 one row is the commit point. It is conditional on the row being unchanged since it was read. A read fetches the row, then
 the bytes. If they were deleted or moved meanwhile, it retries.
 
-``until_ns`` is the time at which the client gives up. It ends reads, and the write of a file of its own. A commit that
+``until_ns`` is the call's deadline. It ends reads, and the write of a file of its own. A commit that
 has started is not cut short, since that would leave its outcome for the collector to find out.
 """
 
@@ -72,9 +72,9 @@ class Objects:
         key = build_object_key(bucket, requested.key)
         written = yield from self._files.write(requested.content, key, give_up_ns=until_ns)
         etag, size_bytes = compute_etag(requested.content), sum_content_bytes(requested.content)
-        new = self.create_version(bucket, requested.request, etag, size_bytes, written.pieces)
+        new = self.create_version(bucket, requested.request.name, etag, size_bytes, written.pieces)
         return build_object_info(
-            requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions))
+            requested.key, (yield from self.publish(bucket, key, written, new, requested.request, requested.conditions))
         )
 
     def create_version(
@@ -86,7 +86,13 @@ class Objects:
         return Version(version_id, self._sim.now, etag, size_bytes, pieces, origin=origin)
 
     def publish(
-        self, bucket: Bucket, key: RowKey, written: Written, new: Version, conditions: m.Conditions | None = None
+        self,
+        bucket: Bucket,
+        key: RowKey,
+        written: Written,
+        new: Version,
+        request: m.RequestId,
+        conditions: m.Conditions | None = None,
     ) -> Generator[Any, Any, Version]:
         """Commit the written data as the newest version of an object.
 
@@ -108,9 +114,9 @@ class Objects:
             # Until its rollback, a server with an expired copy of a deleted bucket would serve the object.
             if not (yield from self._index.is_bucket_present(bucket)):
                 raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
-            return (yield from self._space.change(key, decide, new.origin))
+            return (yield from self._space.change(key, decide, request, files=written.files))
 
-        yield from self._files.commit(written, commit)
+        yield from self._files.commit(written, key, commit)
         yield from self.confirm(bucket, key, new)
         return made
 
@@ -144,12 +150,12 @@ class Objects:
             # An earlier attempt may have made the copy, before the source changed.
             if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
                 raise
-            made = (yield from self._index.read_object_row(key)).find_by_origin(requested.request)
-            made = made or self.create_version(bucket, requested.request, "", 0, ())
+            made = (yield from self._index.read_object_row(key)).find_by_origin(requested.request.name)
+            made = made or self.create_version(bucket, requested.request.name, "", 0, ())
             yield from self.confirm(bucket, key, made)
             return build_object_info(requested.key, made)
-        new = self.create_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
-        return build_object_info(requested.key, (yield from self.publish(bucket, key, written, new)))
+        new = self.create_version(bucket, requested.request.name, found.etag, found.size_bytes, written.pieces)
+        return build_object_info(requested.key, (yield from self.publish(bucket, key, written, new, requested.request)))
 
     def _use_source(self, source: m.GetObject, use: Callable[[Version], Steps], until_ns: int) -> Steps:
         """Run ``use`` on the source of a copy. Unlike a GET, a copy never uses an expired bucket."""
@@ -162,7 +168,7 @@ class Objects:
         """Delete an object, or one version of it. A missing object is not an error."""
         bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
         key = build_object_key(bucket, requested.key)
-        marker = replace(self.create_version(bucket, requested.request, "", 0, ()), is_marker=True)
+        marker = replace(self.create_version(bucket, requested.request.name, "", 0, ()), is_marker=True)
 
         def decide(found: ObjectRow) -> ObjectRow:
             if found.find_by_origin(marker.origin) is not None:
@@ -175,7 +181,7 @@ class Objects:
                 return found.add_version(marker)
             return ObjectRow() if found.versions else found
 
-        yield from self._space.change(key, decide, marker.origin)
+        yield from self._space.change(key, decide, requested.request)
         return m.Done()
 
     def delete_many(self, requested: m.DeleteObjects) -> Generator[Any, Any, m.ObjectsDeleted]:

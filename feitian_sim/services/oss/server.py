@@ -21,7 +21,7 @@ from feitian_sim.services.oss.collector import Collector
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.content import sum_content_bytes
 from feitian_sim.services.oss.data_files import DataFiles
-from feitian_sim.services.oss.errors import INTERNAL_ERROR, SERVICE_UNAVAILABLE, OssError
+from feitian_sim.services.oss.errors import INTERNAL_ERROR, REQUEST_TOO_OLD, SERVICE_UNAVAILABLE, OssError
 from feitian_sim.services.oss.index import Index
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.objects import Objects
@@ -30,6 +30,7 @@ from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.space_use import SpaceUse
 from feitian_sim.services.oss.uploads import Uploads
 from feitian_sim.services.ots.client import TableClient
+from feitian_sim.services.ots.errors import TOO_OLD, OtsError
 
 ROLE = "oss.server"
 PORT = 7500
@@ -116,7 +117,7 @@ class OssServer:
             m.ListParts: uploads.list_parts,
             m.ListUploads: uploads.list,
         }
-        # These also get the client's deadline, for their calls to OTS and Pangu.
+        # These also get the call's deadline, for their calls to OTS and Pangu.
         self._timed: dict[type, Callable[[Any, int], Steps]] = {
             m.PutObject: objects.put,
             m.GetObject: objects.get,
@@ -146,7 +147,10 @@ class OssServer:
             reply = m.Rejected(error.code, error.text)
         except SimulatedError as error:
             # OTS or Pangu could not do their part.
-            reply = m.Rejected(INTERNAL_ERROR, str(error))
+            if isinstance(error, OtsError) and error.code == TOO_OLD:
+                reply = m.Rejected(REQUEST_TOO_OLD, "the request is older than ots.storage.dedup_window")
+            else:
+                reply = m.Rejected(INTERNAL_ERROR, str(error))
         call.reply(reply)
 
 

@@ -7,7 +7,7 @@ other files and the file is deleted.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -17,8 +17,9 @@ from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.deleted_bytes import Count, DeletedBytes
 from feitian_sim.services.oss.errors import OssError
-from feitian_sim.services.oss.index import FILES, Index
+from feitian_sim.services.oss.index import FILES, OBJECTS, Index
 from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
+from feitian_sim.services.oss.messages import NO_REQUEST, RequestId
 from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, find_released_pieces
 from feitian_sim.services.oss.space_use import SpaceUse
@@ -52,13 +53,15 @@ class Space:
         self,
         key: RowKey,
         decide: Callable[[ObjectRow], ObjectRow],
-        request: str = "",
+        request: RequestId = NO_REQUEST,
         check: Callable[[], Steps] | None = None,
+        files: tuple[str, ...] = (),
     ) -> Generator[Any, Any, bool | None]:
         """Change an object (:meth:`.Index.change`) and release the bytes that it no longer references.
 
         Returns whether this call changed it; None if the same ``request`` changed it, perhaps through another server.
         ``check()`` runs between the read of the row and the write, and may raise :class:`OssError`.
+        ``files``: see :meth:`.Index.write_once`.
         """
         counts: list[Count] = []
 
@@ -76,7 +79,7 @@ class Space:
             counts.extend((yield from self._deleted.expect(pieces)))
 
         try:
-            changed = yield from self._index.change(key, decide, prepare, request)
+            changed = yield from self._index.change(key, decide, prepare, request, files)
         except SimulatedError as error:
             self._deleted.settle(counts, is_certain=isinstance(error, OssError))
             raise
@@ -96,6 +99,10 @@ class Space:
     def expect(self, key: RowKey, pieces: Iterable[Piece]) -> Steps:
         """Log the intent to delete the unshared files of ``pieces`` once the index stops referencing them."""
         yield from self._intents.write_many([piece.file for piece in pieces if not piece.shared], key)
+
+    def fence(self, path: str, keys: Sequence[RowKey]) -> Steps:
+        """Keep writes that are still on their way from making these objects reference the file ``path``."""
+        yield from self._index.tables.fence(OBJECTS, keys, path)
 
     def release(self, pieces: Iterable[Piece]) -> None:
         """Delete the files of byte ranges that the index no longer references, except shared files."""

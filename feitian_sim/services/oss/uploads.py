@@ -5,8 +5,8 @@ First the upload is marked, so that its parts can no longer change. Then one wri
 without copying them, so the object appears atomically. If the server dies between the two steps, the client or the
 collector finishes the work.
 
-The mark names every request that has started to complete the upload. They are fenced (:meth:`.Index.was_done`) before the
-upload ends, so that a slow one cannot write an object whose parts are gone.
+The mark names every request that has started to complete the upload. They are fenced before the upload ends, so
+that a slow one cannot write an object whose parts are gone.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from feitian_sim.services.oss.errors import (
     OPERATION_ABORTED,
     OssError,
 )
-from feitian_sim.services.oss.index import UPLOADS, Bucket, Index, build_object_key
+from feitian_sim.services.oss.index import OBJECTS, UPLOADS, Bucket, Index, build_object_key
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.listing import build_object_info, scan_key
 from feitian_sim.services.oss.names import RowKey, build_index_path, check_object_name, name_in, skip_prefix
@@ -101,12 +101,12 @@ class Uploads:
         """Start an upload."""
         check_object_name(requested.key)
         bucket = yield from self._index.resolve_bucket_for_write(requested.bucket, requested.key, requested.request)
-        key, upload = build_object_key(bucket, requested.key), requested.request or self._index.allocate_stamp()
+        key, upload = build_object_key(bucket, requested.key), requested.request.name or self._index.allocate_stamp()
         yield from self._intents.write(upload, key, upload, within_ns=self._config.space.abort_uploads_after)
         row: Row = {_INITIATED: self._sim.now, _STATE: ""}
         # An earlier try may have made it, and the client may have uploaded parts, or ended it, since.
         new = Upload(key, upload, "", 0, None, {})
-        yield from self._write(new, row, Condition(exists=False), request=upload)
+        yield from self._write(new, row, Condition(exists=False), m.RequestId(upload, requested.request.date_ns))
         if not (yield from self._index.is_bucket_present(bucket)):
             yield from self._remove(new, ())
             raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
@@ -123,10 +123,12 @@ class Uploads:
         written = yield from self._files.write(requested.content, key, upload=requested.upload, give_up_ns=until_ns)
         etag, size_bytes = compute_etag(requested.content), sum_content_bytes(requested.content)
         part = Version("", self._sim.now, etag, size_bytes, written.pieces)
-        yield from self._files.commit(written, lambda: self._add(key, requested, part))
+        yield from self._files.commit(written, key, lambda: self._add(key, requested, part, written.files))
         return m.PartInfo(requested.number, etag, size_bytes)
 
-    def _add(self, key: RowKey, requested: m.UploadPart, part: Version) -> Generator[Any, Any, bool | None]:
+    def _add(
+        self, key: RowKey, requested: m.UploadPart, part: Version, files: tuple[str, ...]
+    ) -> Generator[Any, Any, bool | None]:
         """Add a part to the upload's row, once for each request, and release the part that it replaces.
 
         Return True, or None if the request was applied before. The collector then finds out which data the row has.
@@ -144,7 +146,7 @@ class Uploads:
             cells: Row = {_format_part_column(number): encode_version(part), _CHANGED: self._index.allocate_stamp()}
             write = RowWrite("update", (*key, upload), cells, condition=as_read)
             try:
-                is_own = yield from self._index.tables.write_once(UPLOADS, write, requested.request)
+                is_own = yield from self._index.write_once(UPLOADS, write, requested.request, files=files)
             except OtsError as error:
                 if error.code != CONDITION_FAILED:
                     raise
@@ -175,7 +177,7 @@ class Uploads:
 
     def _complete(self, bucket: Bucket, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         stamp = self._index.allocate_stamp()
-        request = requested.request or stamp
+        request = requested.request if requested.request.name else m.RequestId(stamp)
         while True:
             upload = yield from self._find(key, requested.upload)
             if upload is None:
@@ -184,7 +186,7 @@ class Uploads:
             if upload.state == _ABORTING:
                 raise _build_no_upload_error(requested.upload)
             new = self._assemble_version(self._select_parts(upload, requested), bucket, requested.upload)
-            state = "\n".join([_COMPLETING + stamp, *dict.fromkeys([*upload.completions, request])])
+            state = "\n".join([_COMPLETING + stamp, *dict.fromkeys([*upload.completions, request.name])])
             if (yield from self._write(upload, {_STATE: state, _SINCE: self._sim.now}, _as_read(upload))):
                 break
 
@@ -257,7 +259,11 @@ class Uploads:
     def _fence(self, upload: Upload) -> Steps:
         """Prevent the requests that have started to complete an upload from writing the object from now on."""
         for request in upload.completions:
-            yield from self._index.was_done(upload.key, request)
+            yield from self._index.tables.fence(OBJECTS, [upload.key], request)
+
+    def fence_part(self, key: RowKey, upload_id: str, path: str) -> Steps:
+        """Keep a write that is still on its way from making the file ``path`` a part of the upload."""
+        yield from self._index.tables.fence(UPLOADS, [(*key, upload_id)], path)
 
     def _end_if_completed(self, upload: Upload) -> Generator[Any, Any, bool]:
         """Stop the completions of an upload. If one has written the object, end the upload and return True."""
@@ -345,11 +351,13 @@ class Uploads:
             raise _build_no_upload_error(upload_id)
         return upload
 
-    def _write(self, upload: Upload, cells: Row, condition: Condition, request: str = "") -> Generator[Any, Any, bool]:
+    def _write(
+        self, upload: Upload, cells: Row, condition: Condition, request: m.RequestId = m.NO_REQUEST
+    ) -> Generator[Any, Any, bool]:
         """Conditionally update an upload's row, once for each ``request`` id; return whether the condition held."""
         write = RowWrite("update", (*upload.key, upload.id), cells, condition=condition)
         try:
-            yield from self._index.tables.write_once(UPLOADS, write, request)
+            yield from self._index.write_once(UPLOADS, write, request)
         except OtsError as error:
             if error.code != CONDITION_FAILED:
                 raise

@@ -42,7 +42,7 @@ class OssCell:
         self.table_timeout_ns = self._ots.config.client.deadline
         if config.space.collect_after <= self.table_timeout_ns:
             raise ScenarioError(
-                "oss.space.collect_after must be above ots.client.deadline: a write to the index could come later"
+                "oss.space.collect_after must be above ots.client.deadline: a write to the index needs that time"
             )
         self._names = NamedServers(context.cell(NuwaCell), SERVICE, config.session)
         #: The buckets and objects that exist at time 0.

@@ -35,12 +35,14 @@ from feitian_sim.services.ots.errors import ALREADY_EXIST, NOT_EXIST, QUOTA_EXHA
 from feitian_sim.services.ots.facts import TableCreated, TableDeleted
 from feitian_sim.services.ots.keys import Key, KeyType
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
-from feitian_sim.services.ots.row_requests import DONE_BEFORE, PartitionedService, RowRequests, RowWrite
+from feitian_sim.services.ots.row_requests import DONE_BEFORE, REJECTED_BEFORE, PartitionedService, RowRequests, RowWrite
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.schema import MAX_ROWS_WRITTEN, MAX_TABLES, TableSchema
 
 #: No column has this name: rows are read without their cells.
 _NO_COLUMNS = ("",)
+#: No row satisfies it.
+_NEVER = Condition(equals=(("", ""),))
 
 
 class TableClient:
@@ -90,18 +92,43 @@ class TableClient:
         """Delete a row. A missing row is not an error."""
         yield from self._write_one(table, RowWrite("delete", key, condition=condition))
 
-    def write_once(self, table: str, write: RowWrite, request: str, *, final: bool = False) -> Generator[Any, Any, bool]:
+    def write_once(
+        self,
+        table: str,
+        write: RowWrite,
+        request: str,
+        *,
+        final: bool = False,
+        date_ns: int | None = None,
+        fences: tuple[str, ...] = (),
+    ) -> Generator[Any, Any, bool]:
         """Apply a write at most once per ``request`` id, across all clients; return whether this call applied it.
 
         False means that another client, or an attempt whose reply was lost, already applied it. With ``final``, a failed
         condition is permanent: all other attempts get the error :data:`~.row_requests.REJECTED_BEFORE`. Partitions
-        deduplicate requests for ``ots.storage.dedup_window``.
+        deduplicate requests for ``ots.storage.dedup_window``. If all clients give the same ``date_ns``, the time of day
+        at which the request was made, a later one gets ``OTSRequestTimeout`` instead of repeating the write.
+
+        ``fences``: the write fails once :meth:`fence` was called for its row with one of these ids.
         """
-        (code,) = yield from self._wait(self.rows.write, table, [write], request=request, final=final)
+        (code,) = yield from self._wait(
+            self.rows.write, table, [write], request=request, final=final, date_ns=date_ns, fences=fences
+        )
         if code == DONE_BEFORE:
             return False
         self._raise(code, table)
         return True
+
+    def fence(self, table: str, keys: Sequence[Key], fence: str) -> Steps:
+        """Keep earlier writes that are still on their way from changing these rows.
+
+        It stops those of :meth:`write_once` that have the id ``fence`` as their request or among their fences.
+        """
+        for first in range(0, len(keys), MAX_ROWS_WRITTEN):
+            writes = [RowWrite("update", key, {}, condition=_NEVER) for key in keys[first : first + MAX_ROWS_WRITTEN]]
+            for code in (yield from self._wait(self.rows.write, table, writes, request=fence, final=True)):
+                if code not in (CONDITION_FAILED, DONE_BEFORE, REJECTED_BEFORE):
+                    self._raise(code, table)
 
     def write_batch(
         self, table: str, writes: Sequence[RowWrite], together: bool = False
@@ -182,6 +209,7 @@ class TableClient:
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
         # Wait until the cached schemas have expired, the reads of the schema have ended, and then the last requests.
+        # A write that comes later still leaves a row that no table shows.
         yield self._sim.timeout(max(self.config.catalogue, self.config.deadline) + self.config.deadline)
         count = yield from self._delete_rows(schema)
         still = require_unchanged({**encode_schema(schema), **DELETED})

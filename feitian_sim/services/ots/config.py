@@ -185,7 +185,7 @@ class OtsConfig(StrictModel):
     def _check_dedup_window(self) -> OtsConfig:
         if self.client.deadline > self.storage.dedup_window:
             raise ValueError(
-                "client.deadline must be at most storage.dedup_window: a write that is repeated later would be done twice"
+                "client.deadline must be at most storage.dedup_window: a later retry would not learn its outcome"
             )
         return self
 

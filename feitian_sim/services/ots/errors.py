@@ -24,8 +24,10 @@ TIMEOUT = "OTSTimeout"
 SERVER_BUSY = "OTSServerBusy"
 #: The client's circuit breaker is open: the request was never sent.
 SERVER_UNAVAILABLE = "OTSServerUnavailable"
+#: The write is older than the outcomes that its partition remembers. Whether an earlier attempt was done is not known.
+TOO_OLD = "OTSRequestTimeout"
 #: Errors that may pass. An attempt of a write may have taken effect.
-TRANSIENT = (TIMEOUT, SERVER_BUSY, SERVER_UNAVAILABLE)
+TRANSIENT = (TIMEOUT, SERVER_BUSY, SERVER_UNAVAILABLE, TOO_OLD)
 
 
 class OtsError(ServiceError):

@@ -51,6 +51,7 @@ class WriteRows:
 
     ``id`` identifies the request across retries. A partition remembers its writes for as long as clients may retry, and
     deduplicates the retries (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
+    An attempt can arrive later still. The partition tells that from ``date_ns``, and rejects it.
     """
 
     id: str
@@ -58,6 +59,12 @@ class WriteRows:
     together: bool = False
     #: Whether a failed condition is also remembered, so that no retry is executed later.
     final: bool = False
+    #: When the request was made, by the wall clock of its first sender; the same in all attempts.
+    date_ns: int = 0
+    #: Unless ``final``: identifies the attempts that have these conditions. If they fail in one, no other is executed.
+    operation: str = ""
+    #: A row for which one of these ids was finally rejected is not written, and gets :data:`FENCED`.
+    fences: tuple[str, ...] = ()
 
     def resource(self, instance: str) -> str:
         """Return the resource name against which this request is authorized."""
@@ -126,6 +133,8 @@ class RowsScanned:
 #: Codes in :class:`RowsWritten`, as clients of the real service know them.
 CONDITION_FAILED = "OTSConditionCheckFail"
 ELSEWHERE = "OTSPartitionUnavailable"
+#: Only the platform's own services set fences.
+FENCED = "fenced"
 #: The error codes that ``feitian check --coverage`` expects to see.
 ERROR_CODES = (CONDITION_FAILED, ELSEWHERE)
 

@@ -87,6 +87,11 @@ class PartitionedService(Protocol):
         """The client's process."""
         ...
 
+    @property
+    def date_ns(self) -> int:
+        """The time of day by the clock of the client's machine."""
+        ...
+
     def name_attempt(self, key: bytes) -> str:
         """Return the state that starts whenever a request for this key is retried."""
         ...
@@ -192,6 +197,8 @@ class RowRequests:
         together: bool = False,
         request: str = "",
         final: bool = False,
+        date_ns: int | None = None,
+        fences: tuple[str, ...] = (),
         until_ns: int | None = None,
     ) -> None:
         """Write rows and call ``done(errors)`` with one error code per write, empty on success.
@@ -200,9 +207,11 @@ class RowRequests:
 
         ``request`` is a deduplication id that several clients may share. A write that one client has already applied is
         not repeated, and returns :data:`DONE_BEFORE`. With ``final``, a failed condition is permanent: later attempts by
-        any of these clients return :data:`REJECTED_BEFORE`.
+        any of these clients return :data:`REJECTED_BEFORE`. ``date_ns``, by default now, and ``fences``: see
+        :class:`~.messages.WriteRows`.
         """
-        writing = _Writing(self, writes, together, request, final, done)
+        date_ns = self.service.date_ns if date_ns is None else date_ns
+        writing = _Writing(self, writes, together, request, final, date_ns, fences, done)
         self._with_schema("write", table, writing.start, done, until_ns)
 
     def scan(
@@ -471,16 +480,38 @@ class _Lookup(_Reading):
 class _Writing(_Batch):
     """A batch write in progress."""
 
-    __slots__ = ("_final", "_id", "_request", "_retried", "_rows", "_sizes", "_together", "_writes")
+    __slots__ = (
+        "_date_ns",
+        "_fences",
+        "_final",
+        "_id",
+        "_operation",
+        "_request",
+        "_retried",
+        "_rows",
+        "_sizes",
+        "_together",
+        "_writes",
+    )
 
     def __init__(
-        self, requests: RowRequests, rows: Sequence[RowWrite], together: bool, request: str, final: bool, done: Done
+        self,
+        requests: RowRequests,
+        rows: Sequence[RowWrite],
+        together: bool,
+        request: str,
+        final: bool,
+        date_ns: int,
+        fences: tuple[str, ...],
+        done: Done,
     ) -> None:
         self._requests = requests
         self._done = done
         self._rows = rows
         self._together = together
         self._request = request
+        self._date_ns = date_ns
+        self._fences = fences
         # Only a caller with its own id may try it again under another condition.
         self._final = final or not request
         # Positions of the rows that were answered only after a retry.
@@ -505,6 +536,7 @@ class _Writing(_Batch):
             raise OtsError(PARAMETER_INVALID, "rows that are written together must have the same first key column")
         # Rows keep the id when they are sent on to another partition: its parent may have written them.
         self._id = self._request or self._requests.allocate_id()
+        self._operation = "" if self._final else self._requests.allocate_id()
         self._query_all(schema, keys, until_ns)
 
     def _on_answer(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
@@ -524,7 +556,7 @@ class _Writing(_Batch):
             writes[0].key,
             partial(self._on_answer, positions),
             write=True,
-            body=WriteRows(self._id, writes, self._together, self._final),
+            body=WriteRows(self._id, writes, self._together, self._final, self._date_ns, self._operation, self._fences),
             size_bytes=_HEAD_BYTES + sum(sizes),
             until_ns=self._until_ns,
         )

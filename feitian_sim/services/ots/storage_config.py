@@ -77,8 +77,8 @@ class StorageConfig(StrictModel):
         default=mark_as_text("2m"),
         gt=0,
         description="Deduplication window: how long a partition remembers a write, so that a retry is not executed "
-        "again, "
-        "in time units; default 2m. Source: twice as long as clients of tables or objects retry a request by default.",
+        "again, in time units; default 2m. An older write may be rejected, with an unknown outcome. "
+        "Source: twice as long as clients of tables or objects retry a request by default.",
     )
 
 

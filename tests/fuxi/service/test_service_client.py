@@ -119,3 +119,20 @@ def test_a_denial_is_reported_only_if_no_write_may_have_run(
     )
     harness.sim.run_until(SECOND)
     assert ended == [(is_definite, 2)]
+
+
+@pytest.mark.parametrize(("first", "is_retry"), [("deadline", True), ("refused", False)])
+def test_a_write_says_whether_an_earlier_try_may_still_arrive(
+    first: Any, is_retry: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    harness = Harness({"attempts": 2})
+    sent: list[Any] = []
+
+    def fail(address: str, message: object, _: int, __: object, failed: Callable[..., object]) -> None:
+        sent.append(message)
+        harness.owner.call_later(0, failed, CallError(first, address))
+
+    monkeypatch.setattr(harness, "call", fail)
+    harness.client.query(b"5", lambda *_: None, write=True, until_ns=SECOND)
+    harness.sim.run_until(SECOND)
+    assert [message.is_retry for message in sent] == [False, is_retry]

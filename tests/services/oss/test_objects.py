@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.services.oss.content import compute_etag, create_content, slice_content
-from feitian_sim.services.oss.messages import Conditions, DeleteObject, PutObject
+from feitian_sim.services.oss.messages import Conditions, DeleteObject, PutObject, RequestId
 from tests.support.services.oss_harness import OssHarness, code_of
 
 MIB = 1 << 20
@@ -219,10 +219,14 @@ def test_a_request_that_comes_again_is_not_done_again(harness, size_bytes):
     def request(server, message):
         return (yield endpoint.query(harness.servers[server].process.address, message, 10**10))
 
-    put = PutObject("photos", "a", create_content("old", size_bytes), request="r1")
-    delete = DeleteObject("photos", "a", request="r2")
-    insert = PutObject("photos", "b", create_content("old", size_bytes), Conditions(if_none_match="*"), request="r3")
-    rejected = PutObject("photos", "b", create_content("no", size_bytes), Conditions(if_none_match="*"), request="r4")
+    put = PutObject("photos", "a", create_content("old", size_bytes), request=RequestId("r1"))
+    delete = DeleteObject("photos", "a", request=RequestId("r2"))
+    insert = PutObject(
+        "photos", "b", create_content("old", size_bytes), Conditions(if_none_match="*"), request=RequestId("r3")
+    )
+    rejected = PutObject(
+        "photos", "b", create_content("no", size_bytes), Conditions(if_none_match="*"), request=RequestId("r4")
+    )
     (done,) = harness.do(request(0, insert))
     assert harness.do(request(0, rejected))[0].code == "PreconditionFailed"
     harness.do(harness.objects().put("photos", "b", create_content("new", size_bytes)))

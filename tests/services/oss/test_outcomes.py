@@ -94,9 +94,9 @@ def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatc
         yield harness.sim.timeout(source_stalls_s.pop() * SECOND)
         return (yield from use(self, *args))
 
-    def stall_row(self, *args):
+    def stall_row(self, *args, **options):
         yield harness.sim.timeout(row_stalls_s.pop() * SECOND if row_stalls_s else 0)
-        return (yield from change(self, *args))
+        return (yield from change(self, *args, **options))
 
     def delete():
         yield harness.sim.timeout(SECOND)

@@ -189,19 +189,6 @@ def test_a_scan_computes_for_the_rows_that_it_returns(harness):
         assert harness.cell.sim.now - started_ns == rows * 130_000
 
 
-def test_nothing_is_decided_for_a_try_that_the_client_has_given_up(harness):
-    """Its condition needs a block from a disk. Meanwhile a later try could be rejected, and the client be notified."""
-    served = harness.load()
-    served.write_all([put(number, pad="x" * 100) for number in range(200)])
-    served.settle()
-    late, in_time = (WriteRows(harness.new_id(), (when(put(number, n=1), exists=True),)) for number in (0, 100))
-    given_up = served.query(late, write=True, within_ns=1000)
-    answered = served.query(in_time, write=True)
-    harness.run_until(lambda: given_up and answered)
-    assert (given_up[0].ok, answered[0].ok) == (False, True)
-    assert ["n" in row for row in served.read(key_of(0), key_of(100))] == [False, True]
-
-
 # Crashes, splits and merges
 
 

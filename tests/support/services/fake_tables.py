@@ -16,6 +16,7 @@ from feitian_sim.services.ots.config import OtsClientConfig
 from feitian_sim.services.ots.messages import (
     CONDITION_FAILED,
     ELSEWHERE,
+    FENCED,
     ReadRows,
     RowsRead,
     RowsScanned,
@@ -49,6 +50,10 @@ class FakePartitions:
         self.silent = False
         self.is_catalogue_away = False
         self.silent_prefixes: list[bytes] = []
+
+    @property
+    def date_ns(self) -> int:
+        return self._sim.now
 
     def name_attempt(self, key: bytes) -> str:
         return key.hex()
@@ -102,6 +107,8 @@ class FakePartitions:
 
     def _write_once(self, body: WriteRows, place: int) -> RowsWritten:
         own = [write.key for write in body.writes if bisect_right(self.bounds, write.key) == place]
+        if any((fence, key) in self._done and (body.id, key) not in self._done for fence in body.fences for key in own):
+            return RowsWritten((FENCED,) * len(body.writes))
         errors = {key: self._done[body.id, key] for key in own if (body.id, key) in self._done}
         new = tuple(write for write in body.writes if write.key not in errors)
         for write, error in zip(new, self._write(replace(body, writes=new), place), strict=True):

@@ -99,29 +99,33 @@ class ServedPartition:
     def _load(self) -> Any:
         self.partition = yield from self.harness.program.load(self.context)
 
-    def query(self, body: object, *, write: bool = False, within_ns: int = NEVER) -> list[Answered]:
+    def query(
+        self, body: object, *, write: bool = False, within_ns: int = NEVER, is_retry: bool = False
+    ) -> list[Answered]:
         """Send a request; its answer is in the list when it has come."""
         answers: list[Answered] = []
         assert self.partition is not None
-        until_ns = self.harness.cell.sim.now + within_ns
-        self.partition.serve(Request("ots", 0, b"", write, body, until_ns=until_ns), answers.append)
+        self.partition.serve(Request("ots", 0, b"", write, body, timeout_ns=within_ns, is_retry=is_retry), answers.append)
         return answers
 
-    def answer(self, body: object, *, write: bool = False) -> Any:
+    def answer(self, body: object, *, write: bool = False, is_retry: bool = False) -> Any:
         """The answer to a request, when it has come; None: not here."""
-        answers = self.query(body, write=write)
+        answers = self.query(body, write=write, is_retry=is_retry)
         self.harness.run_until(lambda: answers)
         return answers[0].body if answers[0].ok else None
 
     def write(self, *writes: Write, request: str = "", together: bool = False) -> tuple[str, ...]:
         """Write rows; the errors."""
-        body = WriteRows(request or self.harness.new_id(), writes, together)
+        body = WriteRows(request or self.harness.new_id(), writes, together, date_ns=self.harness.cell.sim.now)
         errors: tuple[str, ...] = self.answer(body, write=True).errors
         return errors
 
     def write_all(self, writes: Iterable[Write]) -> None:
         """Write rows at once, each by a request of its own."""
-        requested = [self.query(WriteRows(self.harness.new_id(), (write,)), write=True) for write in writes]
+        now_ns = self.harness.cell.sim.now
+        requested = [
+            self.query(WriteRows(self.harness.new_id(), (write,), date_ns=now_ns), write=True) for write in writes
+        ]
         self.harness.run_until(lambda: all(requested))
         assert all(answers[0].ok for answers in requested)
 

@@ -60,7 +60,7 @@ class Compactions:
         self._blocks = blocks
         self._done = done
         self._done_files = tuple(done_files)
-        # Outcomes from before the last log roll, and their expiry time.
+        # Outcomes from before the last log roll, after their newest date.
         self._outcomes: tuple[int, Outcomes] = (0, {})
         self._runs = max([file.run for file in tree.files], default=0)
         self._named = 0
@@ -121,7 +121,7 @@ class Compactions:
     def _freeze(self) -> None:
         tree = self._tree
         tree.frozen, tree.memtable = tree.memtable, Memtable()
-        self._outcomes = self._done.cut(self._sim.now)
+        self._outcomes = self._done.cut()
 
     def start(self) -> Steps:
         """Persist a new partition's initial or inherited state in its own files."""
@@ -135,11 +135,11 @@ class Compactions:
         if tree.frozen is not None and len(tree.frozen):
             self._runs += 1
             file = yield from self._write(list(tree.frozen.list_rows()), 0, self._runs, pangu)
-        until_ns, outcomes = self._outcomes
+        date_ns, outcomes = self._outcomes
         if outcomes:
             name = self._allocate_name()
             yield from pangu.write_records(self._context.folder + name, encode_outcomes(outcomes))
-            self._done_files = (*self._done_files, DoneFile(name, until_ns))
+            self._done_files = (*self._done_files, DoneFile(name, date_ns))
         tree.set_files([*tree.files, file] if file is not None else tree.files)
         tree.frozen = None
         yield from self._commit((), since_roll=since_roll)
@@ -274,7 +274,7 @@ class Compactions:
 
     def _commit(self, unneeded: Sequence[str], *, since_roll: bool = False) -> Steps:
         """Commit the current set of files, then delete the files that are no longer needed."""
-        old = [file.name for file in self._done_files if file.until_ns <= self._sim.now]
+        old = [file.name for file in self._done_files if self._done.forget_if_old(file.date_ns)]
         self._done_files = tuple(file for file in self._done_files if file.name not in old)
         yield from self._log.commit(self.state.encode(), since_roll=since_roll)
         for name in (*unneeded, *old):
@@ -284,7 +284,7 @@ class Compactions:
     @property
     def state(self) -> PartitionState:
         """The partition's current sorted files and deduplication files, as a commit would record them."""
-        return PartitionState(self._tree.files, self._done_files)
+        return PartitionState(self._tree.files, self._done_files, self._done.forgotten_ns)
 
 
 def _only_moves(chosen: Compaction) -> bool:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import accumulate
 
-from feitian_sim.fuxi.service.messages import NEVER, Answered, Request
+from feitian_sim.fuxi.service.messages import Answered, Request
 from feitian_sim.fuxi.service.partition_log import PartitionLog, classify_log_error
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import Steps
@@ -60,8 +60,8 @@ class TablePartition:
         self._writes = Writes(
             tree, log, done, compactions.on_write, lambda error: context.give_up(classify_log_error(error))
         )
-        # Writes that wait for compactions, and since when.
-        self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
+        # Writes that wait for compactions, each with the time at which it is dropped.
+        self._stalled: deque[tuple[Request, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
         # The times from the start of the stall to the arrival of each stalled write, added up.
         self._stall_offsets_ns = 0
@@ -95,9 +95,9 @@ class TablePartition:
                 return
         elif request.write and self._has([write.key for write in body.writes]):
             if self._stalled or self._compactions.is_behind:
-                self._stall(body, answer, request.until_ns)
+                self._stall(request, answer)
             else:
-                self._write(body, answer, request.until_ns)
+                self._write(request, answer)
             return
         self._serve_own(request, answer)
 
@@ -153,21 +153,21 @@ class TablePartition:
         """The positions of the keys that are in the partition."""
         return [position for position, key in enumerate(keys) if self._has((key,))]
 
-    def _execute(self, attempt: Attempt, answer: Answer, held: Blocks, until_ns: int = NEVER) -> None:
+    def _execute(self, attempt: Attempt, answer: Answer, held: Blocks) -> None:
         """Execute a request, retrying after reading missing blocks. ``held``: blocks already read for it."""
         missing = attempt(held)
         if missing:
-            self._blocks.fetch(missing, held, partial(self._on_blocks_fetched, missing, attempt, answer, held, until_ns))
+            self._blocks.fetch(missing, held, partial(self._on_blocks_fetched, missing, attempt, answer, held))
 
     def _on_blocks_fetched(
-        self, missing: Sequence[Missing], attempt: Attempt, answer: Answer, held: Blocks, until_ns: int, is_read: bool
+        self, missing: Sequence[Missing], attempt: Attempt, answer: Answer, held: Blocks, is_read: bool
     ) -> None:
         # If a file is gone, a compaction has replaced it meanwhile, which is no failure.
         has_failed = not is_read and all(each.file in self._tree.files for each in missing)
-        if has_failed or self._context.sim.now >= until_ns:
+        if has_failed:
             answer(_NOT_HERE)
         else:
-            self._execute(attempt, answer, held, until_ns)
+            self._execute(attempt, answer, held)
 
     def _read(self, body: ReadRows, answer: Answer, held: Blocks) -> Sequence[Missing]:
         rows: list[Row | None] = []
@@ -206,24 +206,20 @@ class TablePartition:
 
     # Writes
 
-    def _write(self, body: WriteRows, answer: Answer, until_ns: int) -> None:
-        """Execute a write unless its deadline has passed, since the client may then have sent a retry."""
-        if self._context.sim.now >= until_ns:
-            answer(_NOT_HERE)
-            return
-        self._execute(partial(self._writes.execute, body, answer), answer, {}, until_ns)
+    def _write(self, request: Request, answer: Answer) -> None:
+        self._execute(partial(self._writes.execute, request.body, request.is_retry, answer), answer, {})
 
-    def _stall(self, body: WriteRows, answer: Answer, until_ns: int) -> None:
+    def _stall(self, request: Request, answer: Answer) -> None:
         if not self._stalled:
             sim = self._context.sim
             self._stalled_ns = sim.now
             self._stall_offsets_ns = 0
             self._stall_number = sim.unfinished.start(sim.now, Stall.kind, "", self._context.app)
-        self._stalled.append((body, answer, until_ns))
+        self._stalled.append((request, answer, self._context.sim.now + request.timeout_ns))
         self._stall_offsets_ns += self._context.sim.now - self._stalled_ns
 
     def _advance(self) -> None:
-        """A compaction has ended: resume the stalled writes."""
+        """A compaction has ended: resume the stalled writes, and shed those that have waited for their whole timeout."""
         if not self._stalled or self._compactions.is_behind:
             return
         context = self._context
@@ -232,8 +228,11 @@ class TablePartition:
         stalled_ns = len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns
         context.sim.costs_ns["ots.stall", ""] += stalled_ns
         stalled, self._stalled = self._stalled, deque()
-        for write in stalled:
-            self._write(*write)
+        for request, answer, until_ns in stalled:
+            if context.sim.now < until_ns:
+                self._write(request, answer)
+            else:
+                answer(_NOT_HERE)
 
     # Observability
 

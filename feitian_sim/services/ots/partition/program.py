@@ -19,7 +19,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import CompactionPolicy
 from feitian_sim.services.ots.partition.compactions import Compactions
-from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, decode_outcomes
+from feitian_sim.services.ots.partition.done_requests import DoneRequests, decode_outcomes
 from feitian_sim.services.ots.partition.initial_rows import InitialFile, InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
@@ -59,13 +59,12 @@ class TableProgram:
         blocks = BlockReader(
             context, self._initial, config.cache, block_ns=self._costs.block, bloom_bits=config.bloom_bits
         )
-        done = DoneRequests(config.dedup_window)
+        done = DoneRequests(config.dedup_window, context.machine.clock)
         values = yield from log.open()
         is_new = values is None
         if values is not None:
             state = PartitionState.decode(log.state)
-            for file in state.done_files:
-                done.restore((yield from _read_outcomes(context, context.folder, file)), file.until_ns)
+            yield from _restore_outcomes(context, context.folder, state, done)
         elif context.parents:
             state, values = yield from _inherit(context, log, blocks, done)
         else:
@@ -75,9 +74,9 @@ class TableProgram:
             if not config.cold_start:
                 blocks.warm_up(state.files)
         tree = Tree(blocks, state.files)
-        for request, entries, errors in decode_records(values):
+        for request, entries, errors, date_ns in decode_records(values):
             apply(tree, {key: entry for key, entry in entries.items() if _is_own(context, key)})
-            done.restore({(request, key): error for key, error in errors.items()})
+            done.restore({(request, key): error for key, error in errors.items()}, date_ns)
         compactions = Compactions(
             context=context,
             config=config,
@@ -131,8 +130,7 @@ def _inherit(
         committed, appended = yield from log.read_parent(parent)
         state = PartitionState.decode(committed) if committed else PartitionState()
         values += appended
-        for outcomes in state.done_files:
-            done.restore((yield from _read_outcomes(context, parent, outcomes)))
+        yield from _restore_outcomes(context, parent, state, done)
         own = [file for file in state.files if file.overlaps(context.low, context.high)]
         names = [f"{context.token}-of-{len(files) + number}" for number in range(len(own))]
         snapshots = [
@@ -157,12 +155,14 @@ def _cut(context: PartitionContext, blocks: BlockReader, file: FileMeta) -> Gene
     return replace(file, size_bytes=sum([size for _, size in blocks.list_block_sizes((file,))]))
 
 
-def _read_outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Generator[Any, Any, Outcomes]:
-    """Read the write outcomes from a deduplication file; empty if the file has expired."""
-    if file.until_ns <= context.sim.now:
-        return {}
-    extents = yield from context.pangu().read_records(folder + file.name)
-    return decode_outcomes(extent.value for extent in extents)
+def _restore_outcomes(context: PartitionContext, folder: str, state: PartitionState, done: DoneRequests) -> Steps:
+    """Read the write outcomes of the partition or of a parent, from the deduplication files that have not expired."""
+    done.forget(state.forgotten_ns)
+    for file in state.done_files:
+        if not done.forget_if_old(file.date_ns):
+            extents = yield from context.pangu().read_records(folder + file.name)
+            outcomes = decode_outcomes(extent.value for extent in extents)
+            done.restore(outcomes, file.date_ns, is_in_file=folder == context.folder)
 
 
 def _is_own(context: PartitionContext, key: bytes) -> bool:

@@ -15,7 +15,8 @@ import msgpack
 from feitian_sim.fuxi.service.messages import Answered
 from feitian_sim.fuxi.service.partition_log import PartitionLog
 from feitian_sim.pangu.client.retry import PanguError
-from feitian_sim.services.ots.messages import CONDITION_FAILED, RowsWritten, WriteRows
+from feitian_sim.services.ots.errors import TOO_OLD
+from feitian_sim.services.ots.messages import CONDITION_FAILED, FENCED, RowsWritten, WriteRows
 from feitian_sim.services.ots.partition.blocks import Blocks, Missing
 from feitian_sim.services.ots.partition.done_requests import DoneRequests
 from feitian_sim.services.ots.partition.entries import CHANGE, Entry, build_entry, extract_row, merge_entries, pack
@@ -48,10 +49,16 @@ class Writes:
         self._started = self._ended = 0
         self._after: dict[int, list[Callable[[], object]]] = {}
 
-    def execute(self, request: WriteRows, answer: Callable[[Answered], object], held: Blocks) -> list[Missing]:
-        """Execute a request now and reply when it is durable, or return the blocks that must be read first."""
-        # By key: the outcomes of earlier attempts of this request, and what it writes now.
+    def execute(
+        self, request: WriteRows, is_retry: bool, answer: Callable[[Answered], object], held: Blocks
+    ) -> list[Missing]:
+        """Execute a request now and reply when it is durable, or return the blocks that must be read first.
+
+        ``is_retry``: whether an earlier attempt may still arrive.
+        """
+        # By key: the outcomes of earlier attempts of this request, why this one is too late, and what it writes now.
         before: dict[bytes, str] = {}
+        late: dict[bytes, str] = {}
         errors: dict[bytes, str] = {}
         entries: dict[bytes, Entry] = {}
         missing: list[Missing] = []
@@ -60,6 +67,9 @@ class Writes:
             known = self._done.find_outcome(request.id, key)
             if known is not None:
                 before[key] = known
+                continue
+            if code := self._judge_lateness(request, key):
+                late[key] = code
                 continue
             if write.condition is not None:
                 row = self._find_latest_row(key, held)
@@ -75,16 +85,30 @@ class Writes:
             return missing
         if request.together and CONDITION_FAILED in errors.values():
             errors, entries = dict.fromkeys(errors, CONDITION_FAILED), {}
-        outcomes = {**errors, **before} if before else errors
+        outcomes = {**errors, **late, **before} if before or late else errors
         written = RowsWritten(tuple([outcomes[write.key] for write in request.writes]), bool(before))
         then = partial(answer, Answered(True, written, _ANSWER_BYTES))
         if entries or (request.final and errors):
-            self._append(request.id, entries, errors, then)
+            self._append(request.id, request.date_ns, entries, errors, then)
+        elif errors and is_retry:
+            # The conditions may hold when the earlier attempt arrives. The id stays free for other conditions.
+            self._append(request.operation, request.date_ns, entries, errors, then)
         elif self._started == self._ended:
             then()
         else:
             self._after.setdefault(self._started, []).append(then)
         return []
+
+    def _judge_lateness(self, request: WriteRows, key: bytes) -> str:
+        """Return the error code for a write without an outcome that must not be executed any more; else empty."""
+        done = self._done
+        if request.date_ns <= done.forgotten_ns:
+            return TOO_OLD
+        if request.operation and done.find_outcome(request.operation, key):
+            return CONDITION_FAILED
+        if request.fences and any(done.find_outcome(fence, key) for fence in request.fences):
+            return FENCED
+        return ""
 
     def _find_latest_row(self, key: bytes, held: Blocks) -> Row | Missing | None:
         """Return the row with all writes applied, including those in flight."""
@@ -99,7 +123,12 @@ class Writes:
         return extract_row(merge_entries(newest, older))
 
     def _append(
-        self, request: str, entries: Mapping[bytes, Entry], errors: Mapping[bytes, str], then: Callable[[], object]
+        self,
+        request: str,
+        date_ns: int,
+        entries: Mapping[bytes, Entry],
+        errors: Mapping[bytes, str],
+        then: Callable[[], object],
     ) -> None:
         self._started += 1
         number, in_flight = self._started, self._in_flight
@@ -111,13 +140,14 @@ class Writes:
         for key, error in errors.items():
             self._done.start(request, key, error)
         encoded = {key: entry.encoded for key, entry in entries.items()}
-        appended = partial(self._on_appended, number, request, entries, errors, then)
-        self._log.append(pack((request, encoded, errors)), record_bytes, appended)
+        appended = partial(self._on_appended, number, request, date_ns, entries, errors, then)
+        self._log.append(pack((request, encoded, errors, date_ns)), record_bytes, appended)
 
     def _on_appended(
         self,
         number: int,
         request: str,
+        date_ns: int,
         entries: Mapping[bytes, Entry],
         errors: Iterable[bytes],
         then: Callable[[], object],
@@ -133,7 +163,7 @@ class Writes:
             if self._in_flight[key][1] == number:
                 del self._in_flight[key]
         for key in errors:
-            self._done.end(request, key)
+            self._done.end(request, key, date_ns)
         then()
         for waiting in self._after.pop(number, ()):
             waiting()
@@ -146,8 +176,8 @@ def apply(tree: Tree, entries: Mapping[bytes, Entry]) -> None:
         tree.memtable.add(key, entry)
 
 
-def decode_records(values: Iterable[bytes]) -> Iterable[tuple[str, dict[bytes, Entry], dict[bytes, str]]]:
-    """Decode log records, yielding each request's id, its entries, and its outcomes by key."""
+def decode_records(values: Iterable[bytes]) -> Iterable[tuple[str, dict[bytes, Entry], dict[bytes, str], int]]:
+    """Decode log records, yielding each request's id, its entries, its outcomes by key, and its date."""
     for value in values:
-        request, entries, errors = msgpack.unpackb(value, strict_map_key=False)
-        yield request, {key: Entry.decode(entry) for key, entry in entries.items()}, errors
+        request, entries, errors, date_ns = msgpack.unpackb(value, strict_map_key=False)
+        yield request, {key: Entry.decode(entry) for key, entry in entries.items()}, errors, date_ns

@@ -101,7 +101,7 @@ MUTANTS = (
         "a deletion does not carry its request's id to the index, so its retry deletes a newer object",
         "HDFS-4942 (retry cache): a delete that is retried removes what was created meanwhile; from memory",
         (),
-        edit(Objects.delete, "self._space.change(key, decide, marker.origin)", "self._space.change(key, decide)"),
+        edit(Objects.delete, "self._space.change(key, decide, requested.request)", "self._space.change(key, decide)"),
         scenario="scenarios/check/objects.yaml",
         origin="blind-2",
         first_result=FirstResult("found", 3, "objects", "OS1"),

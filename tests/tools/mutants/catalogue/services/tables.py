@@ -32,10 +32,10 @@ _m = Mutant
 def _answered_before_the_log(patch: Patch, hit: Hit) -> None:
     append = Writes._append
 
-    def early(self: Writes, request: str, entries: Any, errors: Any, then: Callable[[], object]) -> None:
+    def early(self: Writes, request: str, date_ns: int, entries: Any, errors: Any, then: Callable[[], object]) -> None:
         hit()
         then()
-        append(self, request, entries, errors, lambda: None)
+        append(self, request, date_ns, entries, errors, lambda: None)
 
     patch.setattr(Writes, "_append", early)
 
@@ -64,16 +64,16 @@ def _done_again(patch: Patch, hit: Hit) -> None:
             hit()
         return None
 
-    def end(self: DoneRequests, request: str, key: bytes) -> None:
+    def end(self: DoneRequests, request: str, key: bytes, date_ns: int) -> None:
         # It may have been started twice.
-        self._present[request, key] = self._in_flight.pop((request, key), "")
+        self.restore({(request, key): self._in_flight.pop((request, key), "")}, date_ns)
 
     patch.setattr(DoneRequests, "find_outcome", unknown)
     patch.setattr(DoneRequests, "end", end)
 
 
 def _done_is_forgotten(patch: Patch, hit: Hit) -> None:
-    def forget(self: DoneRequests, outcomes: Any, until_ns: int | None = None) -> None:
+    def forget(self: DoneRequests, outcomes: Any, date_ns: int, *, is_in_file: bool = False) -> None:
         if outcomes:
             hit()
 
@@ -143,11 +143,13 @@ def _parents_without_their_logs(patch: Patch, hit: Hit) -> None:
 def _together_in_part(patch: Patch, hit: Hit) -> None:
     append = Writes._append
 
-    def last_only(self: Writes, request: str, entries: Any, errors: Any, then: Callable[[], object]) -> None:
+    def last_only(
+        self: Writes, request: str, date_ns: int, entries: Any, errors: Any, then: Callable[[], object]
+    ) -> None:
         if len(entries) > 1:
             hit()
             entries = dict([list(entries.items())[-1]])
-        append(self, request, entries, errors, then)
+        append(self, request, date_ns, entries, errors, then)
 
     patch.setattr(Writes, "_append", last_only)
 
@@ -158,11 +160,11 @@ def _together_in_part(patch: Patch, hit: Hit) -> None:
 def _row_is_not_compared(patch: Patch, hit: Hit) -> None:
     write = Index._write
 
-    def blind(self: Index, key: Any, before: Any, after: Any, request: str) -> Any:
+    def blind(self: Index, key: Any, before: Any, after: Any, *args: Any) -> Any:
         found = yield from self.read_object_row(key)
         if found.stamp != before.stamp:
             hit()
-        return (yield from write(self, key, found, after, request))
+        return (yield from write(self, key, found, after, *args))
 
     patch.setattr(Index, "_write", blind)
 
@@ -170,11 +172,13 @@ def _row_is_not_compared(patch: Patch, hit: Hit) -> None:
 def _condition_of_before(patch: Patch, hit: Hit) -> None:
     publish = Objects.publish
 
-    def unconditional(self: Objects, bucket: Any, key: Any, written: Any, new: Any, conditions: Any = None) -> Any:
+    def unconditional(
+        self: Objects, bucket: Any, key: Any, written: Any, new: Any, request: Any, conditions: Any = None
+    ) -> Any:
         if conditions is not None:
             hit()
             check_to_write(conditions, (yield from self._index.read_object_row(key)).current)
-        return (yield from publish(self, bucket, key, written, new))
+        return (yield from publish(self, bucket, key, written, new, request))
 
     patch.setattr(Objects, "publish", unconditional)
 
@@ -218,7 +222,7 @@ def _moved_without_a_check(patch: Patch, hit: Hit) -> None:
 
         moved_to = {key: (yield from self._index.read_object_row(key))}
         yield self._sim.timeout(50_000_000)
-        yield from self._files.commit(written, lambda: self._space.change(key, put_back))
+        yield from self._files.commit(written, key, lambda: self._space.change(key, put_back, files=written.files))
 
     patch.setattr(Collector, "_move", moved)
 
