@@ -76,6 +76,7 @@ class InstanceClient:
         token: str = "",
         name: str = "",
         is_pinned: bool = False,
+        epoch: int = 0,
     ) -> Generator[Any, Any, str]:
         """Create and start an instance, and return its id.
 
@@ -97,6 +98,7 @@ class InstanceClient:
             snapshot=snapshot,
             name=name,
             is_pinned=is_pinned,
+            epoch=epoch,
         )
         instance: str = yield from self._run_operation("run", self._run(request, waits))
         return instance

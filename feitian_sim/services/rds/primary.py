@@ -107,7 +107,7 @@ class Primary:
         )
         #: The transaction of each connection.
         self._open: dict[str, Transaction] = {}
-        # By connection, the last transaction that has started or whose status was queried. Only later ones may start.
+        # By connection, the last transaction that was started, rolled back or asked about. Only later ones may start.
         self._denied: dict[str, int] = {}
         needs_standby = self._database.standby and self._database.on_standby_timeout == "wait"
         self.gate = CommitGate(is_unreplicated=not needs_standby, inherited_lsn=self._storage.log.durable_lsn)
@@ -238,10 +238,15 @@ class Primary:
     def roll_back(self, call: IncomingCall) -> None:
         """Roll a transaction back for its client."""
         message: m.RollBack = call.message
-        found = self._open.get(message.connection)
-        if found is not None and found.id == message.transaction:
-            self._roll_back(found)
+        self._give_up(message.connection, message.transaction)
         call.reply(m.CommitStatus(False))
+
+    def _give_up(self, connection: str, number: int) -> None:
+        """Roll a transaction back. If its first statements are still on their way, they do not start it."""
+        self._denied[connection] = max(number, self._denied.get(connection, 0))
+        found = self._open.get(connection)
+        if found is not None and found.id == number:
+            self._roll_back(found)
 
     def send_commit_status(self, call: IncomingCall) -> None:
         """Report the commit status of a transaction. An uncommitted one is rolled back, and will never commit."""
@@ -250,10 +255,7 @@ class Primary:
     def _reply_outcome(self, call: IncomingCall) -> Steps:
         message: m.GetCommitStatus = call.message
         connection, number = message.connection, message.transaction
-        self._denied[connection] = max(number, self._denied.get(connection, 0))
-        found = self._open.get(connection)
-        if found is not None and found.id == number:
-            self._roll_back(found)
+        self._give_up(connection, number)
         requesting = self._transactions.start()
         try:
             # A commit in flight holds this row's lock until it is acknowledged.

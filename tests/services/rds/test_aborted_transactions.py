@@ -7,6 +7,8 @@ from contextlib import suppress
 from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.errors import DUPLICATE_KEY, RdsError
+from feitian_sim.services.rds.messages import Execute, Rejected, RollBack
+from feitian_sim.services.rds.statements import Select
 from tests.support.services.rds_harness import RdsHarness
 
 
@@ -58,3 +60,13 @@ def test_a_deadlock_victim_that_ignores_the_error_is_retried() -> None:
     )
     assert harness.facts("rds.deadlock")
     assert _list_keys(harness) == [1, 2]
+
+
+def test_statements_that_arrive_after_their_rollback_start_no_transaction() -> None:
+    """Nobody would end it, and it would hold its locks."""
+    harness = RdsHarness()
+    client = harness.client()
+    harness.do(client.transaction(lambda t: t.insert("t", (1,), {"v": 1})))
+    harness.do(client.query(RollBack("db", "given-up", 1)))
+    (reply,) = harness.do(client.query(Execute("db", "given-up", 1, (Select("t", (1,), True),), is_first=True)))
+    assert isinstance(reply, Rejected)

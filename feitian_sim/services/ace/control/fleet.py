@@ -54,6 +54,7 @@ class Fleet:
         nuwa: NuwaClient,
         config: ApplicationConfig,
         image: str,
+        epoch: int,
         made: Callable[[str, Callable[[], object]], object],
         gone: Callable[[str], object],
     ) -> None:
@@ -63,6 +64,8 @@ class Fleet:
         self._nuwa = nuwa
         self._config = config
         self._image = image
+        # The control server's term. ECS ignores a late request of a predecessor, whose instance may be deleted by now.
+        self._epoch = epoch
         self._made = made
         self._gone = gone
         # By instance: the event that triggers its removal.
@@ -137,6 +140,7 @@ class Fleet:
                     security_group="ace",
                     waits=False,
                     name=instance.name,
+                    epoch=self._epoch,
                 )
             except EcsError as error:
                 if not is_rejected:

@@ -108,6 +108,7 @@ class ControlServer(ElectedServer[Term]):
                 nuwa=client,
                 config=config,
                 image=parts.image,
+                epoch=term.epoch,
                 made=reconciler.on_instance_created,
                 gone=reconciler.on_instance_deleted,
             )

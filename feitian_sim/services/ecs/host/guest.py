@@ -79,6 +79,8 @@ class Guest:
         self.disk_changes_in_progress = 0
         #: Sequence number of the last attach or detach command.
         self.last_disk_command_number = 0
+        #: The number of migrations after which a host has taken it.
+        self.arrivals = 0
         #: Why one of its disks is unusable; empty while all work.
         self.failure = ""
 

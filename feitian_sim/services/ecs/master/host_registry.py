@@ -43,6 +43,8 @@ class Host:
 
     name: str
     session: int = 0
+    #: When the host sent that registration, by its own clock.
+    hello_ns: int = 0
     is_alive: bool = False
     #: Millicores and bytes of memory that it has registered with.
     held: tuple[int, int] = (0, 0)
@@ -89,11 +91,17 @@ class HostRegistry:
 
     # Liveness
 
+    def is_outdated(self, hello: HelloHost) -> bool:
+        """Whether a later registration of the host has overtaken this one, whose list of instances is then stale."""
+        host = self.hosts.get(hello.machine)
+        return host is not None and hello.sent_ns < host.hello_ns
+
     def register(self, hello: HelloHost, now_ns: int) -> Host:
         """Register a host, which starts a new session."""
         host = self._get_or_add_host(hello.machine)
         self._sessions += 1
         host.session = self._sessions
+        host.hello_ns = hello.sent_ns
         host.is_alive = hello.millicores > 0
         self._detector.record_contact(self._machines[hello.machine], now_ns)
         host.held = hello.millicores, hello.memory_bytes

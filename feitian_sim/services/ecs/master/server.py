@@ -32,6 +32,7 @@ from feitian_sim.services.ecs.master.controller import Controller, Programs
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
 from feitian_sim.services.ecs.master.host_pins import PINS_PATH, count_pins
 from feitian_sim.services.ecs.master.host_registry import HostRegistry
+from feitian_sim.services.ecs.master.late_requests import LateRequestFilter
 from feitian_sim.services.ecs.master.requests import InstanceRequests
 from feitian_sim.services.ecs.permissions import BE_HOST, NEEDS, OPERATE
 from feitian_sim.services.ecs.placement import HostPolicy
@@ -80,6 +81,7 @@ class Term:
     admit: Callable[[IncomingCall], object]
     #: The calls of users and operators that are being served.
     pending_calls: PendingCalls
+    late_requests: LateRequestFilter
 
 
 class EcsMaster(ElectedServer[Term]):
@@ -126,14 +128,11 @@ class EcsMaster(ElectedServer[Term]):
         def serve(call: IncomingCall) -> None:
             if self.term is not term:
                 call.fail(_TERM_ENDED)
-            elif call.has_expired:
-                # Whatever drop_expired says: the user's next request may have overtaken this one.
-                call.expire()
             else:
                 _execute(term, call)
 
         admit = make_admission(process.endpoint, parts.config.admission, _throttle, "ecs_master")(serve)
-        self.term = term = Term(epoch, controller, requests, admit, PendingCalls())
+        self.term = term = Term(epoch, controller, requests, admit, PendingCalls(), LateRequestFilter())
         controller.start()
         self.announce()
         parts.on_term_change()
@@ -176,8 +175,9 @@ def _serve(term: Term, call: IncomingCall) -> None:
 
 
 def _execute(term: Term, call: IncomingCall) -> None:
-    term.pending_calls.add(call)
-    term.requests.serve(call)
+    if term.late_requests.admit(call):
+        term.pending_calls.add(call)
+        term.requests.serve(call)
 
 
 def _throttle(call: IncomingCall) -> None:
@@ -185,6 +185,9 @@ def _throttle(call: IncomingCall) -> None:
 
 
 def _on_hello(term: Term, call: IncomingCall) -> None:
+    if term.controller.registry.is_outdated(call.message):
+        call.fail("the host has registered again since")
+        return
     host = term.controller.registry.register(call.message, term.controller.now_ns)
     superseded = term.controller.find_superseded(call.message)
     # Reply before the first command of this session.
