@@ -43,7 +43,7 @@ run one at a time.
 The functions raise ``ScenarioError`` for a mistake in their input, and ``EnvironmentFailure`` if a folder cannot be read
 or written. Those that take a scenario execute the code that it names, and print its files on stderr (SECURITY.md).
 
-``Server``, ``handles`` and ``CallFailed`` are for writing your own protocol in SimPy.
+``Server``, ``handles``, ``CallFailed``, ``CustomLoad`` and ``Register`` are for writing your own protocol in SimPy.
 
 Names are imported on first use, so importing this package imports no large library.
 """
@@ -78,9 +78,11 @@ if TYPE_CHECKING:
         SequenceDiagram,
         WhyResults,
     )
+    from feitian_sim.checking.models import Register
     from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError, ScenarioWarning
     from feitian_sim.kuafu.call import CallFailed
     from feitian_sim.report.figures.drawing.style import paper_style
+    from feitian_sim.workloads.custom import CustomLoad
     from feitian_sim.workloads.servers.messages import handles
     from feitian_sim.workloads.servers.server import Server
 
@@ -88,11 +90,13 @@ __all__ = [
     "CallFailed",
     "CheckResults",
     "ComparisonResults",
+    "CustomLoad",
     "DesignResults",
     "DurabilityResults",
     "EnvironmentFailure",
     "FeitianError",
     "InvariantError",
+    "Register",
     "Results",
     "RetiredResults",
     "ScenarioError",
@@ -121,6 +125,8 @@ _MODULES = ("kernel.errors", "api.results", "api.functions", "report.figures.dra
 #: The names that plug-ins import, each with its module. They need none of the modules above.
 _PLUGIN_MODULES = {
     "CallFailed": "kuafu.call",
+    "CustomLoad": "workloads.custom",
+    "Register": "checking.models",
     "Server": "workloads.servers.server",
     "handles": "workloads.servers.messages",
 }

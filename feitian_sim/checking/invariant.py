@@ -20,6 +20,12 @@ When = Literal["always", "end", "liveness"]
 Handler = Callable[[int, Any], None]
 #: The id of the invariant that a failed ``assert`` in a user's code violates. Its name is the file and the line.
 ASSERTION = "assertion"
+#: The ids for a history that the ``model`` of a user's load rejects, and for one that is too hard to decide. Their name
+#: is that of the load.
+LINEARIZABILITY = "linearizability"
+UNDECIDED = "decidability"
+#: What a user's code states. It is checked in every run, whatever ``check.invariants`` selects.
+USER_INVARIANTS = (ASSERTION, LINEARIZABILITY, UNDECIDED)
 
 
 def on[Method: Callable[[Any, int, Any], None]](*kinds: str) -> Callable[[Method], Method]:

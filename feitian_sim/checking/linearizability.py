@@ -45,7 +45,7 @@ from math import inf
 from typing import Literal, NamedTuple
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, Group, History, Operation
-from feitian_sim.checking.models import Deterministic, Model, Register, Rejection, State, Together
+from feitian_sim.checking.models import Deterministic, Model, Rejection, State, Together, VersionedRegister
 from feitian_sim.checking.register_zones import compute_spans, find_first_failure
 
 #: Default budget of a search, in steps of the model: some seconds of CPU time.
@@ -79,14 +79,14 @@ class Verdict:
 
 def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUDGET_STEPS) -> Verdict:
     """Check the operations on one object against its model."""
-    if isinstance(model, Register):
+    if isinstance(model, VersionedRegister):
         found = _check_by_zones(operations, model, budget_steps)
         if found is not None:
             return found
     return _evaluate([_make_entry(operation, model) for operation in operations], model, budget_steps)
 
 
-def _check_by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
+def _check_by_zones(operations: Sequence[Operation], model: VersionedRegister, budget_steps: int) -> Verdict | None:
     """Check a register's history with the Gibbons-Korach zone algorithm; return None if it does not apply.
 
     The search is used only to find the longest valid order.

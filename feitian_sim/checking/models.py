@@ -6,9 +6,11 @@ does not justify is as illegal as a wrong value.
 
 | model | operations and their results; each may also be rejected as stated |
 |---|---|
-| :class:`Register` | put(value) version; get value; stat version; cas((value, version)) version or bad-version; |
-|                   | write(value) None, for services without versions |
+| :class:`VersionedRegister` | put(value) version; get value; stat version; |
+|                            | cas((value, version)) version or bad-version; write(value) None, without a version |
 | :class:`Together` | multi(parts) tuple of results; or, all of them undone, the first rejection among them |
+
+:class:`Register` is for users' loads, and has the simpler form of their own models (:mod:`.user_models`).
 """
 
 from __future__ import annotations
@@ -83,7 +85,7 @@ class Deterministic(ABC):
         return op in self.reads or isinstance(result, Rejection)
 
 
-class Register(Deterministic):
+class VersionedRegister(Deterministic):
     """A value that always exists. State: (value, version); the version counts "put" and "cas", not "write"."""
 
     reads = frozenset({"get", "stat"})
@@ -111,6 +113,23 @@ class Register(Deterministic):
                 new, expected = argument
                 return (version + 1, (new, version + 1)) if expected == version else (Rejection.BAD_VERSION, state)
         raise ValueError(f"a register has no operation {op}")
+
+
+class Register:
+    """The model of a key with ``read``, ``write`` and ``cas``. Its value is at first ``initial``, by default None."""
+
+    initial: Any = None
+
+    def step(self, state: Any, name: str, *arguments: Any) -> tuple[Any, Any]:
+        """Return the next state and the result: the value for ``read``, and for ``cas`` whether it has set the value."""
+        match name, arguments:
+            case "read", ():
+                return state, state
+            case "write", (value,):
+                return value, None
+            case "cas", (expected, new):
+                return (new, True) if state == expected else (state, False)
+        raise ValueError(f"a register has read(), write(value) and cas(expected, new), but no such {name}")
 
 
 class Together(Deterministic):

@@ -91,21 +91,21 @@ def _follow(event: _Event, other: _Event) -> bool:
 
 def find_first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
     """The operation after whose return the history is no longer linearizable; None if it always is."""
-    if _is_linearizable(spans, initial, _NEVER):
+    if is_linearizable(spans, initial):
         return None
     # Every prefix of a linearizable history is linearizable, so the first bad one is found by binary search.
     ends = sorted((span for span in spans if span.returned < _NEVER), key=lambda span: span.returned)
     good, bad = -1, len(ends) - 1
     while bad - good > 1:
         middle = (good + bad) // 2
-        if _is_linearizable(spans, initial, ends[middle].returned):
+        if is_linearizable(spans, initial, ends[middle].returned):
             good = middle
         else:
             bad = middle
     return ends[bad].operation
 
 
-def _is_linearizable(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
+def is_linearizable(spans: Sequence[Span], initial: Hashable, until: int = _NEVER) -> bool:
     """Whether the history up to event index ``until`` is linearizable; pending calls count as unknown."""
     #: By value: the call of its write and its return. The initial value was written before all.
     written: dict[Hashable, tuple[int, int]] = {initial: (-2, -1)}

@@ -192,6 +192,7 @@ def _dump_coverage(coverage: Coverage) -> dict[str, Any]:
 
 
 def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything: bool) -> None:
+    from feitian_sim.checking.invariant import LINEARIZABILITY
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, suggest_remedies
     from feitian_sim.experiments.check.timeouts import checks_recovery
     from feitian_sim.kernel.shell import format_command
@@ -233,6 +234,9 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
     ]
     if generator.loaded.policies:
         rows.append(("your assertions", "active", "in every seed; not counted among the checks"))
+    for name, count in found.evaluated.items():
+        if name.startswith(LINEARIZABILITY):
+            rows.append((name, f"{count:,}", "successful operations, judged by your model"))
     speed = f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second of simulation"
     rows.append(("events", f"{found.events:,}", speed))
     growth = _PLATFORM_ONLY if generator.targets.plugin_roles else _describe_growth(found)

@@ -64,6 +64,12 @@ def require_yield(caller: FrameType, method: str) -> None:
         raise PluginError(f"{method} does not wait by itself: write `yield self.{method}(...)`")
 
 
+def require_with(caller: FrameType, method: str) -> None:
+    """Raise PluginError if the call that ``caller`` is making discards its context manager."""
+    if _discards_result(caller.f_code, caller.f_lasti):
+        raise PluginError(f"{method} records nothing by itself: write `with self.{method}(...):`")
+
+
 @lru_cache(maxsize=256)
 def _discards_result(code: CodeType, call_offset: int) -> bool:
     return next(step.opname for step in dis.get_instructions(code) if step.offset > call_offset) == "POP_TOP"

@@ -161,5 +161,6 @@ class Plots(Plotter):
     alarms = _create_draw_method("alarms", "Alarms by rule over time, and the faults that happened.")
     detection = _create_draw_method("detection", "Recall, precision, time to detect and false alarms by kind of fault.")
     attempts = _create_draw_method("attempts", "Attack attempts of a compromised machine, by rejection reason.")
+    conflict = _create_draw_method("conflict", "The operations that show that a history violates the model of its load.")
     cdf = _create_draw_method("cdf", "The distributions that the scenario's ``show`` names, over all runs.")
     plugin_metrics = _create_draw_method("plugin-metrics", "The values that plug-ins have recorded, over time.")

@@ -5,15 +5,16 @@ from __future__ import annotations
 import sys
 from abc import abstractmethod
 from numbers import Real
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from pydantic import ConfigDict, Field
 from simpy import Event
 
+from feitian_sim.checking.models import Register
 from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kernel.components import ACTIVE_SIMULATION
 from feitian_sim.kernel.errors import PluginError
-from feitian_sim.kernel.plugin_errors import require_yield
+from feitian_sim.kernel.plugin_errors import require_with, require_yield
 from feitian_sim.kernel.units import parse_computed_duration
 from feitian_sim.workloads.facts import CustomLoadStarted, RequestEnded
 from feitian_sim.workloads.paced_config import PacedLoad
@@ -21,6 +22,9 @@ from feitian_sim.workloads.paced_config import PacedLoad
 if TYPE_CHECKING:
     from feitian_sim.workloads.context import LoadContext
     from feitian_sim.workloads.load_driver import Ended
+    from feitian_sim.workloads.named_operations import NamedOperation, OperationRecorder
+
+__all__ = ["CustomLoad", "CustomRequests", "LoadReference", "Register", "is_controller"]
 
 
 class CustomLoad(PacedLoad):
@@ -28,7 +32,11 @@ class CustomLoad(PacedLoad):
 
     It is paced like the built-in loads, by ``arrival`` or ``clients`` and their related keys. In a run, ``name`` is
     by default that of the class. Each run has a new object; its attributes for state must start with ``_``.
+    If the class sets ``model``, such as ``model = Register``, its operations on each key must be linearizable.
     """
+
+    model: ClassVar[Any]
+    _operation_recorder: ClassVar[OperationRecorder | None] = None
 
     kind: str = Field(description="The class, as file.py:Class.")
 
@@ -43,6 +51,18 @@ class CustomLoad(PacedLoad):
         ``number`` is that of the client in a closed load, and of the arrival in an open one. The request fails if it
         returns a non-empty string, which is its error, or does not catch the error of a simulated operation.
         """
+
+    def operation(self, client: object, name: str, key: object = None, *arguments: object) -> NamedOperation:
+        """Return a context manager that records its block as one operation of ``client``, usually ``number``.
+
+        ``name`` labels its latencies and failures. The ``model`` judges the operations on each ``key``, with their
+        ``arguments`` and results. If an exception leaves the block, the outcome is unknown.
+        """
+        caller = sys._getframe(1)
+        require_with(caller, "operation")
+        if self._operation_recorder is None:
+            raise PluginError("only a running CustomLoad records operations, and no Controller: use them in request")
+        return self._operation_recorder.create(client, name, key, arguments, (caller.f_code.co_filename, caller.f_lineno))
 
     def sleep(self, duration: str) -> Event:
         """Yield this to wait for a time with a unit, such as ``"1h30m"``. Raises ScenarioError for anything else."""
@@ -91,12 +111,21 @@ class CustomRequests:
     def setup(self, context: LoadContext) -> None:
         """Create the driver, and set up the user's load."""
         # Reading a scenario imports this module, and must not import the platform.
+        from feitian_sim.checking.user_models import UserModel
         from feitian_sim.workloads.load_driver import LoadDriver
+        from feitian_sim.workloads.named_operations import OperationRecorder
 
         self._sim = context.sim
         self._owner = self._sim.owner(f"load.{self._name}")
         self._driver = LoadDriver.of(context, self._name, self._start, self._load)
         self._sim.final_probes.append(self._driver.emit_account)
+        declared = getattr(self._load, "model", None)
+        # A key of the scenario may be called model, too.
+        is_key = "model" in type(self._load).model_fields and not hasattr(declared, "step")
+        self._model = None if declared is None or is_key else UserModel(declared, type(self._load).__name__)
+        self._recorder = OperationRecorder(self._sim, self._name, self._model)
+        vars(self._load)["_operation_recorder"] = self._recorder
+        self._sim.final_probes.append(self._recorder.finish)
         self._load.setup(context)
 
     def start(self) -> None:
@@ -108,6 +137,24 @@ class CustomRequests:
         """Return the inconsistencies in the count of requests."""
         return self._driver.check()
 
+    @property
+    def name(self) -> str:
+        """The name of the load."""
+        return self._name
+
+    def count_judged_operations(self) -> int | None:
+        """Return the number of successful operations, which the model must explain; None without a model."""
+        if self._model is None:
+            return None
+        return sum(record.outcome == "ok" for records in self._recorder.by_key.values() for record in records)
+
+    def judge_history(self) -> None:
+        """After the run, raise InvariantViolated unless the model, if there is one, explains all operations."""
+        from feitian_sim.workloads.history_verdict import judge_histories
+
+        if self._model is not None:
+            judge_histories(self._sim, self._name, self._model, self._recorder.by_key.values())
+
     def _start(self, number: int, ended: Ended) -> None:
         self._owner.process(self._request(number, self._driver.track_unfinished(RequestEnded.kind, "custom", ended)))
 
@@ -115,6 +162,8 @@ class CustomRequests:
         start_ns = self._sim.now
         try:
             result = yield from self._load.request(number)
+            if result and isinstance(result, str):
+                self._recorder.note_request_error(result)
         except SimulatedError as failure:
             result = str(failure) or type(failure).__name__
         error = result if isinstance(result, str) else ""

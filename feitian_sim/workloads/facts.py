@@ -40,6 +40,42 @@ class RequestEnded(Fact):
     error: str = ""
 
 
+@fact("workloads.operation", canonical=False)
+class OperationEnded(Fact):
+    """A named operation of a user's load has ended, or was open at the end of the run. Its values are formatted.
+
+    ``outcome`` is ok, fail (it had no effect), unknown (it may have taken effect, or may do so later), or open.
+    """
+
+    workload: str
+    client: str
+    op: str
+    key: str
+    arguments: str
+    result: str
+    start_ns: int
+    outcome: str
+    error: str
+
+
+@fact("workloads.conflict", canonical=False)
+class ConflictFound(Fact):
+    """At the end of a run: one of the few operations which show that the history of a key is not linearizable.
+
+    The ranks order the calls and returns, also within one instant. If the outcome is unknown, the return is negative.
+    """
+
+    workload: str
+    key: str
+    client: str
+    operation: str
+    called_ns: int
+    returned_ns: int
+    call_rank: int
+    return_rank: int
+    is_impossible: bool
+
+
 @fact("workloads.custom_load", canonical=False)
 class CustomLoadStarted(Fact):
     """The run has a load of a user's class."""

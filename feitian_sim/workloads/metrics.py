@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.kernel.measures.columns import count_rows
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, total
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
+from feitian_sim.workloads.operation_metrics import OPERATION_METRICS
 
 _REQUEST = "workloads.request"
 _READ = "workloads.mix_read"
@@ -95,6 +96,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
         headline=True,
     ),
+    *OPERATION_METRICS,
 )
 
 TRACE_METRICS: tuple[Metric, ...] = tuple(

@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, History, Operation, Part
 from feitian_sim.checking.linearizability import Verdict, check, check_all
-from feitian_sim.checking.models import Register, Rejection
+from feitian_sim.checking.models import Rejection, VersionedRegister
 from feitian_sim.checking.register_zones import compute_spans, find_first_failure
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.support.checking.brute import EFFECTS, explains, random_history
@@ -23,24 +23,24 @@ class Plain:
     """A register that the checker does not know for one: checked by the search alone."""
 
     def __init__(self) -> None:
-        register = Register()
+        register = VersionedRegister()
         self.create_initial_state = register.create_initial_state
         self.step = register.step
         self.observes = register.observes
 
 
 def test_nothing_is_legal() -> None:
-    assert check([], Register()).legal
+    assert check([], VersionedRegister()).legal
 
 
 def test_concurrent_reads_may_straddle_a_write() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 10), ("b", "get", None, None, 1, 2), ("c", "get", None, 1, 3, 4)]
-    assert evaluated(Register(), *rows).legal
+    assert evaluated(VersionedRegister(), *rows).legal
 
 
 def test_a_stale_read_is_illegal_and_named() -> None:
     verdict = evaluated(
-        Register(), ("a", "write", 1, None, 0, 10), ("b", "get", None, 1, 1, 2), ("c", "get", None, None, 3, 4)
+        VersionedRegister(), ("a", "write", 1, None, 0, 10), ("b", "get", None, 1, 1, 2), ("c", "get", None, None, 3, 4)
     )
     assert verdict.verdict == "illegal"
     assert verdict.failed is not None
@@ -50,28 +50,28 @@ def test_a_stale_read_is_illegal_and_named() -> None:
 
 def test_a_lost_write_is_illegal() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 1), ("a", "write", 2, None, 2, 3), ("b", "get", None, 1, 4, 5)]
-    assert evaluated(Register(), *rows).verdict == "illegal"
+    assert evaluated(VersionedRegister(), *rows).verdict == "illegal"
 
 
 def test_an_unknown_write_may_show_up_much_later_or_never() -> None:
     unknown: Row = ("a", "write", 1, UNKNOWN, 0, None)
     old: Row = ("b", "get", None, None, 100, 110)
     new: Row = ("b", "get", None, 1, 200, 210)
-    assert evaluated(Register(), unknown, old).legal
-    assert evaluated(Register(), unknown, old, new).legal
+    assert evaluated(VersionedRegister(), unknown, old).legal
+    assert evaluated(VersionedRegister(), unknown, old, new).legal
 
 
 def test_an_unknown_write_does_not_show_up_before_its_call_nor_vanish_again() -> None:
-    assert not evaluated(Register(), ("b", "get", None, 1, 0, 1), ("a", "write", 1, UNKNOWN, 2, None)).legal
+    assert not evaluated(VersionedRegister(), ("b", "get", None, 1, 0, 1), ("a", "write", 1, UNKNOWN, 2, None)).legal
     rows: list[Row] = [("a", "write", 1, UNKNOWN, 0, None), ("b", "get", None, 1, 2, 3), ("b", "get", None, None, 4, 5)]
-    assert not evaluated(Register(), *rows).legal
+    assert not evaluated(VersionedRegister(), *rows).legal
 
 
 def test_an_operation_that_failed_had_no_effect() -> None:
     history = History()
     history.fail(history.invoke("a", "k", "write", 1, 0), 1)
     history.record_ok(history.invoke("b", "k", "get", None, 2), 1, 3)
-    assert check(history.operations, Register()).verdict == "illegal"
+    assert check(history.operations, VersionedRegister()).verdict == "illegal"
 
 
 def test_a_write_that_takes_effect_twice_is_illegal() -> None:
@@ -91,7 +91,9 @@ def test_a_retry_that_counts_twice_is_seen_in_the_version() -> None:
 
 def test_of_two_racing_conditional_writes_one_wins() -> None:
     def race(first: object, second: object) -> bool:
-        return evaluated(Register(), ("a", "cas", (1, 0), first, 0, 10), ("b", "cas", (2, 0), second, 1, 9)).legal
+        return evaluated(
+            VersionedRegister(), ("a", "cas", (1, 0), first, 0, 10), ("b", "cas", (2, 0), second, 1, 9)
+        ).legal
 
     assert race(1, Rejection.BAD_VERSION)
     assert race(Rejection.BAD_VERSION, 1)
@@ -102,7 +104,7 @@ def test_of_two_racing_conditional_writes_one_wins() -> None:
 
 def test_what_a_client_does_after_its_own_return_in_the_same_nanosecond_is_after_it() -> None:
     def read_at_once(reader: str) -> bool:
-        return evaluated(Register(), ("a", "write", 1, None, 0, 5), (reader, "get", None, None, 5, 7)).legal
+        return evaluated(VersionedRegister(), ("a", "write", 1, None, 0, 5), (reader, "get", None, None, 5, 7)).legal
 
     assert not read_at_once("a")
     assert read_at_once("b")
@@ -110,8 +112,8 @@ def test_what_a_client_does_after_its_own_return_in_the_same_nanosecond_is_after
 
 def test_an_unknown_operation_called_in_the_nanosecond_of_its_clients_return_is_after_it() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 5), ("a", "write", 2, UNKNOWN, 5, None), ("b", "get", None, 2, 3, 5)]
-    assert evaluated(Register(), *rows).legal
-    assert not evaluated(Register(), *rows, ("c", "get", None, 1, 6, 7)).legal
+    assert evaluated(VersionedRegister(), *rows).legal
+    assert not evaluated(VersionedRegister(), *rows, ("c", "get", None, 1, 6, 7)).legal
 
 
 def test_of_two_equal_unknown_operations_the_one_bound_to_its_client_does_not_hold_the_other_back() -> None:
@@ -141,7 +143,7 @@ def test_zones_are_for_clients_that_call_again_at_once_but_not_where_they_meet()
 def test_zones_decide_where_the_search_has_no_time() -> None:
     rows: list[Row] = [(f"c{number}", "write", number, None, 0, 100) for number in range(12)]
     rows += [("x", "get", None, number, 10 * number, 10 * number + 5) for number in (3, 5, 2, 7)]
-    assert check(seen(*rows).operations, Register(), budget_steps=5).legal
+    assert check(seen(*rows).operations, VersionedRegister(), budget_steps=5).legal
     assert check(seen(*rows).operations, Plain(), budget_steps=5).verdict == "unknown"
 
 
@@ -150,12 +152,12 @@ def test_a_spent_budget_is_unknown_and_so_red() -> None:
     # Two equal values, so that zones make no difference.
     rows: list[Row] = [(f"c{number}", "write", number % 11, None, 0, 100) for number in range(12)]
     history = seen(*rows, ("x", "get", None, "never", 50, 60))
-    verdict = check(history.operations, Register(), budget_steps=500)
+    verdict = check(history.operations, VersionedRegister(), budget_steps=500)
     assert verdict.verdict == "unknown"
     assert not verdict.legal
     assert verdict.failed is not None
     assert verdict.steps < 600
-    assert check(history.operations, Register()).verdict == "illegal"
+    assert check(history.operations, VersionedRegister()).verdict == "illegal"
 
 
 def test_many_unknown_deletes_count_as_one_choice() -> None:
@@ -173,7 +175,7 @@ def test_ten_thousand_operations_need_no_recursion() -> None:
     history = History()
     for number in range(10_000):
         history.record_ok(history.invoke("a", "k", "put", number, number), number + 1, number)
-    assert check(history.operations, Register()).legal
+    assert check(history.operations, VersionedRegister()).legal
 
 
 def test_each_key_is_evaluated_by_itself() -> None:
@@ -197,7 +199,7 @@ def test_a_multi_joins_its_keys_and_is_atomic() -> None:
         history.record_ok(history.invoke("b", "x", "get", None, 1), first, 2)
         history.record_ok(history.invoke("b", "y", "get", None, 3), second, 4)
         history.record_ok(history.invoke("b", "z", "get", None, 5), None, 6)
-        return check_all(history, lambda key: Register())
+        return check_all(history, lambda key: VersionedRegister())
 
     assert [(verdict.name, verdict.verdict) for verdict in transfer(1, 1)] == [("x + y", "legal"), ("z", "legal")]
     # Either key alone could be explained.
@@ -271,7 +273,7 @@ def test_agrees_with_all_orders_of_operations_on_two_keys() -> None:
         ]
         whole = [replace(operation, argument=operation.parts) for operation in whole]
         expected = explains(whole, both)
-        assert all(verdict.legal for verdict in check_all(history, lambda key: Register(0))) == expected, seed
+        assert all(verdict.legal for verdict in check_all(history, lambda key: VersionedRegister(0))) == expected, seed
         found[expected] += 1
     assert min(found.values()) >= 400, found
 
@@ -283,10 +285,10 @@ def test_zones_and_search_and_all_orders_agree_on_registers_with_unique_values()
     for seed in range(3_000):
         history = random_history(random.Random(seed), "unique", broken=seed % 5 > 0)
         operations = history.operations
-        verdict, searched = check(operations, Register()), check(operations, Plain())
+        verdict, searched = check(operations, VersionedRegister()), check(operations, Plain())
         legal = explains(operations, EFFECTS["unique"])
         assert verdict.legal == searched.legal == legal, (seed, operations)
-        assert replays(verdict, Register()), (seed, operations)
+        assert replays(verdict, VersionedRegister()), (seed, operations)
         found[verdict.verdict] += 1
         spans = compute_spans(operations, None)
         by_zones += spans is not None

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.history import UNKNOWN, Part
-from feitian_sim.checking.models import Deterministic, Register, Rejection, Together
+from feitian_sim.checking.models import Deterministic, Rejection, Together, VersionedRegister
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from feitian_sim.services.ots.invariants import RowGroup
 from tests.support.checking.brute import EFFECTS, OPS
@@ -28,11 +28,11 @@ def reported(model: Deterministic, *calls: tuple[Any, ...]) -> list[object]:
 
 def test_a_register_counts_its_writes() -> None:
     calls = (("get",), ("put", "a"), ("stat",), ("cas", ("b", 0)), ("cas", ("b", 1)), ("get",), ("write", "c"), ("get",))
-    assert reported(Register(), *calls) == [None, 1, 1, BAD_VERSION, 2, "b", None, "c"]
+    assert reported(VersionedRegister(), *calls) == [None, 1, 1, BAD_VERSION, 2, "b", None, "c"]
 
 
 def test_a_register_may_start_with_a_value() -> None:
-    assert reported(Register("first"), ("get",), ("stat",)) == ["first", 0]
+    assert reported(VersionedRegister("first"), ("get",), ("stat",)) == ["first", 0]
 
 
 def test_a_path_without_a_node_rejects_all_but_create_and_exists() -> None:
@@ -92,13 +92,15 @@ def test_a_part_sees_what_the_parts_before_it_did() -> None:
     assert reported(model, ("multi", parts)) == [(None, 1, 2)]
 
 
-@pytest.mark.parametrize("model", [Register(), TreeNode(), TokenFile()])
+@pytest.mark.parametrize("model", [VersionedRegister(), TreeNode(), TokenFile()])
 def test_an_operation_that_there_is_not_is_a_mistake(model: Deterministic) -> None:
     with pytest.raises(ValueError, match="has no operation fly"):
         model.apply(model.create_initial_state(), "fly", None)
 
 
-@pytest.mark.parametrize(("kind", "model"), [("register", Register()), ("tree", TreeNode()), ("file", TokenFile())])
+@pytest.mark.parametrize(
+    ("kind", "model"), [("register", VersionedRegister()), ("tree", TreeNode()), ("file", TokenFile())]
+)
 def test_results_are_those_of_the_rules_written_a_second_time(kind: str, model: Deterministic) -> None:
     for seed in range(300):
         chance, world, state = random.Random(seed), {}, model.create_initial_state()

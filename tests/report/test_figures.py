@@ -35,7 +35,7 @@ def rows(drawing: Drawing) -> list[dict[str, str]]:
 OF_OTHERS = (
     "attempts", "resources", "job-queue", "completion", "job-gantt", "job-dag", "job-transfers", "quota", "decisions",
     "service", "objects", "instances", "migrations", "databases", "queries", "pages", "alarms", "detection",
-    "rollout", "plugin-metrics", "cdf",
+    "rollout", "plugin-metrics", "cdf", "conflict",
 )  # fmt: skip
 OF_PANGU = [name for name in FIGURES if name not in OF_OTHERS]
 

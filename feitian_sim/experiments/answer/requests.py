@@ -6,7 +6,7 @@ needs no declaration to appear in the summary.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 from pathlib import Path
 
@@ -14,13 +14,14 @@ import numpy as np
 
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.measures.incident import Segment, Trigger, divide
-from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Metric, Tables
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Metric, Tables, select_rows
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, attribute_times_s, measure
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD
 from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.requests import collect_load_requests
+from feitian_sim.workloads.operation_metrics import OPERATION, convert_to_requests
 
 
 def create_request_finder(
@@ -36,6 +37,15 @@ def create_request_finder(
         return collect_load_requests(tables, name, kinds, subsystems, cuts_s)
 
     return find_requests
+
+
+def list_operations(tables: Tables) -> Iterator[tuple[str, LoadRequests]]:
+    """Yield the named operations of users' loads, by load and name, each group with a label such as ``kv: read``."""
+    columns = tables.columns(OPERATION)
+    for load in dict.fromkeys(columns["workload"]) if columns else ():
+        of_load = select_rows(columns, workload=load)
+        for name in sorted(set(of_load["op"])):
+            yield f"{load}: {name}", convert_to_requests(tables, select_rows(of_load, op=name))
 
 
 def measure_after_warmup(requests: LoadRequests, warmup_s: float) -> WindowStats | None:

@@ -14,7 +14,7 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
+from feitian_sim.checking.invariant import ASSERTION, LINEARIZABILITY, InvariantViolated
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
@@ -70,6 +70,8 @@ class SavedFailure:
             yield from (f"    {line}" for line in self.facts)
         yield "\n  Replay the failure:" if self.replays else "\n  Replay the scenario (but this run does NOT fail so):"
         yield f"    {self.replay_command}"
+        if self.finding.invariant == LINEARIZABILITY:
+            yield "  Its report.html and figures/conflict.svg show the operations above."
         if self.diagram_command:
             yield "  Then show its last messages as a sequence diagram:"
             yield f"    {self.diagram_command}"
@@ -101,9 +103,12 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     )
     given_dirs = [directory for directory in generator.loaded.data_dirs if directory not in list_data_dirs(())]
     data = [word for directory in given_dirs for word in ("--data", directory)]
+    is_history = finding.invariant == LINEARIZABILITY
+    # A history is judged at the end of the run, which shrinking has moved to right after the violation.
+    end_ns = loaded.scenario.duration if is_history else finding.time_ns
     diagram: list[str | Path] = []
     # A run that ends with an unhandled error leaves no results.
-    if replays and finding.invariant != UNHANDLED and (window := last_messages.choose_window(finding.time_ns)):
+    if replays and finding.invariant != UNHANDLED and (window := last_messages.choose_window(end_ns)):
         diagram = ["feitian", "export", "sequence", folder / loaded.result_name]
         diagram += ["--from", format_duration(window[0]), "--to", format_duration(window[1])]
         diagram += ["--trust"] if loaded.inputs else []
@@ -113,7 +118,9 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
         path=path,
         replays=replays,
         facts=list_facts_before_violation(generator, trial),
-        replay_command=format_command("feitian", "run", path, *data, "--no-figures", "-o", folder),
+        replay_command=format_command(
+            "feitian", "run", path, *data, *([] if is_history else ["--no-figures"]), "-o", folder
+        ),
         diagram_command=format_command(*diagram),
     )
 

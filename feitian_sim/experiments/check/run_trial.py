@@ -10,11 +10,12 @@ from functools import partial
 from time import process_time
 from typing import Any
 
-from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.checking.invariant import LINEARIZABILITY, InvariantViolated
 from feitian_sim.experiments.check.cost_limits import measure_limits
 from feitian_sim.experiments.check.coverage import Behaviours, Item, Tally
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import InvariantError, ScenarioError
+from feitian_sim.scenario.platform.loads import count_judged_operations
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.plugins.loader import blame_user_code
 
@@ -134,11 +135,12 @@ def _simulate_and_judge(
     assert checker is not None
     if wrong and not wrong.get("time_ns"):
         wrong["time_ns"] = sim.now
+    judged = {f"{LINEARIZABILITY} ({load})": count for load, count in count_judged_operations(platform.loads).items()}
     finding = Finding(
         trial.seed,
         **wrong,
         digest=sim.facts.digest(),
-        evaluated=checker.count_evaluations(generator.fault_kinds),
+        evaluated=checker.count_evaluations(generator.fault_kinds) | judged,
         excused=checker.excused,
         probes=dict(checker.probed),
         events=sim.event_count,

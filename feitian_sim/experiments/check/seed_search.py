@@ -16,7 +16,7 @@ from functools import cache
 from itertools import islice
 from pathlib import Path
 
-from feitian_sim.checking.invariant import ASSERTION, Invariant
+from feitian_sim.checking.invariant import LINEARIZABILITY, USER_INVARIANTS, Invariant
 from feitian_sim.experiments.check.cost_limits import measure_scenario_limits
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.exposure import Exposure
@@ -224,7 +224,8 @@ def suggest_remedies(generator: TrialGenerator, found: SearchResult) -> dict[str
             return f"change the faults or settings so that some case does not fall under {' or '.join(excuses)}"
         return invariant.suggest_remedy() + faults
 
-    return {
+    unjudged = ("the model explains the operations", "put the calls of request into `with self.operation(...):` blocks")
+    return {name: unjudged for name in found.unevaluated if name.startswith(LINEARIZABILITY)} | {
         invariant.id: (invariant.claim, suggest_remedy(invariant))
         for invariant in _list_invariants(generator)
         if invariant.id in found.unevaluated
@@ -260,11 +261,11 @@ def _list_invariants(generator: TrialGenerator) -> list[Invariant]:
 def check_without_faults(generator: TrialGenerator) -> Finding:
     """Run the scenario without faults, and raise ScenarioError if it fails even then. Sets ``generator.warnings``.
 
-    A failed assertion of the user is returned instead: it is a finding, and no mistake in the scenario.
+    A violation of a user's assertion or model is returned instead: it is a finding, and no mistake in the scenario.
     """
     faultless, exposure = TrialGenerator(generator.loaded, "none"), Exposure()
     finding = evaluate_trial(faultless, faultless.draw_trial(generator.loaded.scenario.seed), exposure.subscribe)
-    if finding.failed and finding.invariant != ASSERTION:
+    if finding.failed and finding.invariant not in USER_INVARIANTS:
         raise ScenarioError(
             f"{generator.loaded.path}: this scenario fails without any fault: {finding.label} at "
             f"{finding.time_ns / 1e9:.3f} s: {finding.text}. Correct that first; random faults were not tried"

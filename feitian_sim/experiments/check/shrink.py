@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from feitian_sim.checking.invariant import ASSERTION
+from feitian_sim.checking.invariant import UNDECIDED, USER_INVARIANTS
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -76,13 +76,14 @@ class Shrinker:
         self._generator = generator
         self._evaluating = evaluating
         self._invariant = finding.invariant
-        self._left = budget
+        # Each run of an undecided history would use up the whole budget of the search for an order.
+        self._left = 0 if finding.invariant == UNDECIDED else budget
         self._tried_rates: list[Mapping[str, Any]] = []
         self.best = Shrunk(trial, finding)
 
     def run(self) -> Shrunk:
         """Shrink until done or out of runs. If interrupted, :attr:`best` holds the smallest failure so far."""
-        wanted = () if self._invariant in (UNHANDLED, BOOKS, ASSERTION) else (self._invariant,)
+        wanted = () if self._invariant in (UNHANDLED, BOOKS, *USER_INVARIANTS) else (self._invariant,)
         self._try(replace(self.best.trial, invariants=wanted))
         if self.best.trial.ties:
             self._try(replace(self.best.trial, ties=False))

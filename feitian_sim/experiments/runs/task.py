@@ -15,7 +15,7 @@ from pathlib import Path
 from time import process_time
 from typing import Any, Protocol
 
-from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
+from feitian_sim.checking.invariant import USER_INVARIANTS, InvariantViolated
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.experiments.results.event_files import StoredEvents, create_recorder
 from feitian_sim.experiments.results.manifest import RunRecord
@@ -221,7 +221,7 @@ def describe_task_failure(error: Exception) -> str:
         raise error
     if isinstance(error, PluginError):
         return PluginReason(error)
-    if isinstance(error, InvariantViolated) and error.violation.invariant == ASSERTION:
+    if isinstance(error, InvariantViolated) and error.violation.invariant in USER_INVARIANTS:
         return PluginReason(error)
     # The message of a ScenarioError names its place by itself, down to the line of a user-defined class.
     return str(error) if isinstance(error, ScenarioError) else f"{type(error).__name__}: {error}"

@@ -542,7 +542,7 @@ def parse_metric_kind(name: str) -> str:
 class Kinds:
     """A breakdown of a metric by machine kind or fault kind, in addition to its overall value."""
 
-    #: Kinds of what: ``machine``, ``module``, ``fault`` or ``workload``.
+    #: Kinds of what: ``machine``, ``module``, ``fault``, ``operation`` or ``workload``.
     what: str
     #: The tables for each kind in a run, by its name; empty when there is none.
     tables: Callable[[Tables], Mapping[str, Tables]]

@@ -16,7 +16,7 @@ class TreeNode(Deterministic):
     A created node has version 0, even if the path existed before; each write adds exactly 1.
 
     Results: create(value) returns None or exists. delete(version or None) returns None, no-node or bad-version. exists
-    returns a bool. get, stat, put and cas behave as for a ``Register``, or return no-node.
+    returns a bool. get, stat, put and cas behave as for a ``VersionedRegister``, or return no-node.
     """
 
     reads = frozenset({"get", "stat", "exists"})

@@ -37,6 +37,7 @@ from feitian_sim.report.sections.workloads import (
     describe_workloads,
     get_detail_priority,
     list_workload_tiles,
+    tabulate_operations,
     tabulate_phases,
 )
 
@@ -60,7 +61,8 @@ def build_report(folder: Path) -> Report:
     data = RunData(folder)
     sections: list[Section] = [tabulate_summary(data)]
     if results.violation:
-        sections.append(describe_violation(results.violation))
+        is_history = any(run.count("workloads.conflict") for run in data.runs)
+        sections += describe_violation(results.violation, is_history=is_history)
     else:
         sections.append(tabulate_expectations(data.expectations, results.runs))
     diagnostics: list[Diagnostic] = []
@@ -99,6 +101,7 @@ def _describe_first_run(data: RunData, results: Results, run: Tables, scope: str
     answer = data.answer
     yield tabulate_timeline(answer, scope)
     yield describe_workloads(answer, scope)
+    yield tabulate_operations(answer, run, scope)
     for load in answer.loads:
         yield tabulate_phases(answer, load, scope)
     priority = get_detail_priority(answer)

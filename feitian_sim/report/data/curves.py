@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from feitian_sim.experiments.answer.incident import list_periods
-from feitian_sim.experiments.answer.requests import measure_after_warmup, measure_durations
+from feitian_sim.experiments.answer.requests import list_operations, measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
 from feitian_sim.experiments.runs.run_folder import open_run
@@ -115,6 +115,8 @@ class RunCurves:
     oldest_open_s: dict[str, float] = field(default_factory=dict)
     #: The loads of which requests have ended, except lone jobs. The others may submit jobs, or have had no answer.
     loads: list[str] = field(default_factory=list)
+    #: The named operations of users' loads, as ``load: name``. Each has the curves of a load.
+    operations: list[str] = field(default_factory=list)
     #: By metric.
     durations: dict[str, Quantiles] = field(default_factory=dict)
     #: The chunks that miss replicas; empty without samples.
@@ -140,6 +142,8 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
     curves = RunCurves(run.duration_s, run.warmup_s, list_triggers(run))
     for load, requests in workloads:
         _add_load(curves, run, load, requests)
+    for label, operations in list_operations(run):
+        _add_operation(curves, run, label, operations)
     for metric, fact in _DURATIONS.items():
         if run.count(fact) and (sample := measure_durations(metric, run)) is not None:
             curves.durations[metric] = Quantiles.of(sample)
@@ -271,6 +275,16 @@ def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests)
         curves.achieved_per_s[load] = stats.rate_per_s
     if count > 1:
         _add_latencies(curves, run, load, requests, percentile_bins)
+
+
+def _add_operation(curves: RunCurves, run: Tables, label: str, operations: LoadRequests) -> None:
+    if len(operations.start_s) > 1 and not operations.in_flight.all():
+        curves.operations.append(label)
+        rate_bins, percentile_bins = _fit_load_bins(operations, curves.triggers)
+        curves.request_rates[label] = trace_rate(operations, operations.answered, rate_bins)
+        if operations.failed.any():
+            curves.failure_rates[label] = trace_rate(operations, operations.failed, rate_bins)
+        _add_latencies(curves, run, label, operations, percentile_bins)
 
 
 def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Series:

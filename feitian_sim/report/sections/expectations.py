@@ -2,21 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from textwrap import dedent
 
 from feitian_sim.experiments.answer.text import format_measured_value
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.number_format import pluralize
-from feitian_sim.report.model import Cell, Mark, Row, Table, Text
+from feitian_sim.report.model import Cell, Listing, Mark, Priority, Row, Section, Table, Text
 
 
-def describe_violation(violation: str) -> Text:
-    """Return the section that replaces the expectations if an invariant was violated."""
+def describe_violation(violation: str, *, is_history: bool) -> Iterator[Section]:
+    """Yield the sections that replace the expectations if an invariant was violated.
+
+    ``is_history``: whether a load's model was violated. Then the lines after the first are the operations that conflict.
+    """
+    first_line, _, operations = violation.partition("\n")
+    extent = "The history was judged at the end of the run" if is_history else "The results end there"
     sentences = [
-        f"An invariant was violated: {violation}.",
-        "The results end there, and no expectation was evaluated.",
+        f"An invariant was violated: {first_line if is_history else violation}.",
+        f"{extent}, and no expectation was evaluated.",
     ]
-    return Text(title="Expectations", sentences=sentences, verdict="FAILED", is_summary=True)
+    yield Text(title="Expectations", sentences=sentences, verdict="FAILED", is_summary=True)
+    if is_history:
+        yield Listing(title="Operations that conflict", text=dedent(operations), priority=Priority.SHOWN, is_summary=True)
 
 
 def tabulate_expectations(verdicts: Sequence[Verdict], run_count: int) -> Table:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
+from feitian_sim.experiments.answer.requests import list_operations, measure_after_warmup
 from feitian_sim.experiments.answer.text import AFFECTED, label_phases
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.kernel.measures.phrases import join_words
@@ -16,6 +17,7 @@ from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, ESTIMATE_MARK
 from feitian_sim.report.sections.timeline import format_times
 
 if TYPE_CHECKING:
+    from feitian_sim.kernel.measures.metric import Tables
     from feitian_sim.runtime.segment_stats import WindowStats
 
 #: With more workloads, their details are on the screen only with ``--all``.
@@ -68,6 +70,27 @@ def describe_workloads(answer: Answer, scope: str = "") -> Table | Text:
         numeric=range(1, len(header) + 1),
         legend=" ".join([*_explain_cells(totals), *_list_remarks(answer)]),
         is_beside_figure=True,
+    )
+
+
+def tabulate_operations(answer: Answer, run: Tables, scope: str = "") -> Table:
+    """Return a row for each named operation of users' workloads; none if there are no such operations."""
+    rows = {
+        label: _format_window(stats, has_rate=True, is_estimate=False)
+        for label, operations in list_operations(run)
+        if (stats := measure_after_warmup(operations, run.warmup_s)) is not None
+    }
+    if not rows:
+        return Table(columns=(), rows=())
+    header, *lines = _select_columns(list(rows.values()))
+    header = [{"requests": "operations", "req/s": "op/s"}.get(name, name) for name in header]
+    segments = answer.timeline.segments
+    return Table(
+        title=f"Operations{scope}{', after the warm-up' if segments and segments[0].start_s else ''}",
+        columns=["name", *header],
+        rows=[Row([name, *texts]) for name, texts in zip(rows, lines, strict=True)],
+        numeric=range(1, len(header) + 1),
+        legend="An operation has failed if it had no effect, or if its outcome is unknown.",
     )
 
 

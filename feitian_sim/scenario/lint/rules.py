@@ -413,7 +413,8 @@ def _describe_unknown_kind(partial_scenario: PartialScenario, metric: str) -> st
     """Return an error message if ``metric`` filters by a machine kind, module or fault kind that is absent."""
     kind, scenario = parse_metric_kind(metric), partial_scenario.scenario
     kinds = build_metric_table(scenario.subsystems).split(metric)[0].kinds
-    if not kind or kinds is None:
+    # The names of operations are in the user's code, and known only after a run.
+    if not kind or kinds is None or kinds.what == "operation":
         return ""
     if kinds.what == "machine":
         section, key, names = (

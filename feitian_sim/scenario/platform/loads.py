@@ -40,6 +40,25 @@ def set_up(
     return running
 
 
+def judge_histories(loads: Sequence[RunningLoad]) -> Iterator[Diagnostic]:
+    """Have the models of users' loads judge their operations, and yield warnings. Raises InvariantViolated."""
+    for load in loads:
+        if isinstance(load, CustomRequests):
+            load.judge_history()
+            if load.count_judged_operations() == 0:
+                yield create_warning(
+                    "nothing-judged",
+                    f"the model of {load.name} had nothing to judge: no `with self.operation(...)` has succeeded",
+                    subject=load.name,
+                )
+
+
+def count_judged_operations(loads: Sequence[RunningLoad]) -> dict[str, int]:
+    """Return how many successful operations the model of each user's load has to explain, by the name of the load."""
+    counts = {load.name: load.count_judged_operations() for load in loads if isinstance(load, CustomRequests)}
+    return {name: count for name, count in counts.items() if count is not None}
+
+
 def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[Diagnostic]:
     """After a batched run, yield a warning for each kind of fact that a controller has followed in vain."""
     for load in loads:

@@ -644,6 +644,7 @@ class Platform:
             probe()
         self._report_unfinished()
         self.datacenter.emit_disk_use()
+        self.left_out += tuple(workloads.judge_histories(self.loads))
         if self.checker is not None:
             for notify in (self.kuafu.check, *self.context.at_end):
                 notify()

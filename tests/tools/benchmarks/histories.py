@@ -10,7 +10,7 @@ from typing import Any
 
 from feitian_sim.checking.history import History
 from feitian_sim.checking.linearizability import check, check_all
-from feitian_sim.checking.models import Deterministic, Register
+from feitian_sim.checking.models import Deterministic, VersionedRegister
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.support.checking.sample_models import TokenFile
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts
@@ -27,8 +27,8 @@ def lines() -> Iterator[Line]:
     """Processor time for each model; then with unknown outcomes, with many keys, and with a stale read near the end."""
     yard = "10,000 operations, 10 clients on a key"
     for what, model, choice in (
-        ("register", Register(), register),
-        ("register, versions known", Register(), conditional),
+        ("register", VersionedRegister(), register),
+        ("register, versions known", VersionedRegister(), conditional),
         ("tree node", TreeNode(), tree_node),
         ("file", TokenFile(), token_file),
     ):
@@ -39,16 +39,16 @@ def lines() -> Iterator[Line]:
     yield checking_line(
         "the same, illegal",
         "register, a stale read",
-        stale(legal(Register(), register)),
-        Register(),
+        stale(legal(VersionedRegister(), register)),
+        VersionedRegister(),
         "illegal",
         _ILLEGAL_AIM,
     )
-    history = legal(Register(), register, keys=100)
+    history = legal(VersionedRegister(), register, keys=100)
 
     def all_keys_s() -> float:
         started = process_time()
-        assert all(verdict.legal for verdict in check_all(history, lambda key: Register()))
+        assert all(verdict.legal for verdict in check_all(history, lambda key: VersionedRegister()))
         return process_time() - started
 
     yield _line("check 100 registers", "10,000 operations, 10 clients in all", all_keys_s)

@@ -12,14 +12,14 @@ from collections import Counter
 
 from feitian_sim.checking.history import Operation
 from feitian_sim.checking.linearizability import Verdict, check
-from feitian_sim.checking.models import Deterministic, Register
+from feitian_sim.checking.models import Deterministic, VersionedRegister
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.support.checking.brute import EFFECTS, explains, precedes, random_history
 from tests.support.checking.sample_models import TokenFile
 
 #: Histories that give each verdict at least 200,000 times.
 ENOUGH = 525_000
-MODELS: dict[str, Deterministic] = {"register": Register(), "tree": TreeNode(), "file": TokenFile()}
+MODELS: dict[str, Deterministic] = {"register": VersionedRegister(), "tree": TreeNode(), "file": TokenFile()}
 
 
 def replays(verdict: Verdict, model: Deterministic) -> bool:

@@ -19,6 +19,7 @@ from feitian_sim.report.figures.run import (
     alarms,
     attempts,
     completion,
+    conflict,
     dag,
     decisions,
     detection,
@@ -68,6 +69,7 @@ def _omit_if_withheld(draw: Figure, *names: str) -> Figure:
 FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
     {
         "recovery": recovery.draw,
+        "conflict": conflict.draw,
         "throughput": _omit_if_withheld(adapt_to_run(overlays.draw_throughput), *THROUGHPUTS),
         "latency": _omit_if_withheld(adapt_to_run(overlays.draw_latency), *LATENCIES),
         "latency-cdf": _omit_if_withheld(adapt_to_run(overlays.draw_latency_cdf), *LATENCIES),
@@ -107,7 +109,7 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
 #: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
 SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
     {
-        "loads": ("recovery", "throughput", "latency", "latency-cdf"),
+        "loads": ("conflict", "recovery", "throughput", "latency", "latency-cdf"),
         "show": ("cdf",),
         "plugin": ("plugin-metrics",),
         "dayu": ("rollout",),

@@ -82,10 +82,11 @@ def _collect[Curve](
 
 
 def _collect_loads[Curve](
-    variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]
+    variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]], *, with_operations: bool = False
 ) -> dict[str, dict[Point, list[Curve]]]:
-    """The same as :func:`_collect`, for the loads that have requests."""
-    loads = {load for point in variants.shown for run in variants.read_runs(point) for load in run.loads}
+    """The same as :func:`_collect`, for the loads that have requests, and perhaps for their named operations."""
+    runs = [run for point in variants.shown for run in variants.read_runs(point)]
+    loads = {load for run in runs for load in (*run.loads, *(run.operations if with_operations else ()))}
     return {load: curves for load, curves in sorted(_collect(variants, read).items()) if load in loads}
 
 
@@ -233,11 +234,13 @@ def _draw_over_time(
     return finish_over_time(builder, variants, name, title, caption + note)
 
 
-def collect_throughput(variants: Variants) -> dict[str, StepCurves]:
+def collect_throughput(variants: Variants, *, with_operations: bool = False) -> dict[str, StepCurves]:
     """Return the throughput of each load: bytes where it moves data in Pangu, and otherwise answered requests."""
     moved = _collect_loads(variants, lambda run: run.byte_rates)
     panels: dict[str, StepCurves] = {}
-    for load, answered in _collect_loads(variants, lambda run: run.request_rates).items():
+    for load, answered in _collect_loads(
+        variants, lambda run: run.request_rates, with_operations=with_operations
+    ).items():
         has_bytes = any(series.largest for runs in moved.get(load, {}).values() for series in runs)
         if has_bytes and moved[load].keys() == answered.keys():
             panels[load] = (f"throughput of {load}", "B/s", moved[load])
@@ -249,7 +252,7 @@ def collect_throughput(variants: Variants) -> dict[str, StepCurves]:
 @with_few_variants
 def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The throughput of each load over time."""
-    if not (panels := collect_throughput(variants)):
+    if not (panels := collect_throughput(variants, with_operations=True)):
         return _NO_REQUESTS
     caption = "Successful requests per second, or bytes per second for storage workloads."
     return _draw_over_time(variants, layout, panels, ("throughput", "Throughput", caption))
@@ -258,7 +261,7 @@ def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
 @with_few_variants
 def draw_latency(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The median and the p99 of each load's latency over time."""
-    if not (loads := collect_latency(variants)):
+    if not (loads := collect_latency(variants, with_operations=True)):
         return Omitted("no workload has several requests, of which one has succeeded")
     builder, names, note = _start(variants, layout, list(loads))
     with paper_style():
@@ -283,7 +286,7 @@ class LatencyCurves:
         return np.concatenate([[self.open_s], *(series.y[np.isfinite(series.y)] for series in self.percentiles.values())])
 
 
-def collect_latency(variants: Variants) -> dict[str, LatencyCurves]:
+def collect_latency(variants: Variants, *, with_operations: bool = False) -> dict[str, LatencyCurves]:
     """Return the latency of each workload of which a request has succeeded."""
     percents = PERCENTS if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN else PERCENTS[-1:]
     return {
@@ -296,7 +299,9 @@ def collect_latency(variants: Variants) -> dict[str, LatencyCurves]:
             },
             open_s=max(run.oldest_open_s.get(load, 0.0) for point in by_variant for run in variants.read_runs(point)),
         )
-        for load, by_variant in _collect_loads(variants, lambda run: run.percentiles).items()
+        for load, by_variant in _collect_loads(
+            variants, lambda run: run.percentiles, with_operations=with_operations
+        ).items()
     }
 
 
@@ -453,7 +458,7 @@ def _draw_distributions(
 def _draw_latencies(variants: Variants, layout: Layout, is_tail: bool) -> Drawing | Omitted:
     panels = {
         load: (f"latency of {load}", "slower requests" if is_tail else "requests", samples)
-        for load, samples in _collect_loads(variants, lambda run: run.latencies).items()
+        for load, samples in _collect_loads(variants, lambda run: run.latencies, with_operations=True).items()
     }
     name, title, caption = (
         ("latency-tail", "Tail of the latency", "took longer than a given time.")
