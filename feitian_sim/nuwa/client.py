@@ -35,6 +35,7 @@ from feitian_sim.nuwa.facts import (
     ContactMade,
     NoticeDelivered,
     Operation,
+    SessionAbandoned,
     SessionLost,
     SessionOpened,
     WatchFired,
@@ -157,6 +158,8 @@ class NuwaClient:
         self._clock.on_change(owner, self._on_clock_changed)
 
     def _on_death(self) -> None:
+        if self.session and not self.is_over:
+            self._sim.trace(SessionAbandoned, self.session)
         self.is_connected = False
         self._elision.on_client_gone(self)
 

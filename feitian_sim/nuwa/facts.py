@@ -226,6 +226,13 @@ class SessionBootstrapped(Fact):
     timeout_ns: int
 
 
+@fact("nuwa.session_abandoned", canonical=False, detail=True)
+class SessionAbandoned(Fact):
+    """A client's process has died with its session open, so only expiry can end the session."""
+
+    session: int
+
+
 @fact("nuwa.contact", canonical=False, detail=True)
 class ContactMade(Fact):
     """A client has received the leader's confirmation that its session was alive after ``sent_ns``."""

@@ -447,7 +447,9 @@ class NuwaServer:
         sender = call.sender
 
         def on_opened(answer: Answer) -> None:
-            if answer.ok:
+            present = self.attached.get(answer.value) if answer.ok else None
+            # A late attempt must not restart the numbers of a connection that the client is using.
+            if answer.ok and (present is None or not (present.attach or present.events)):
                 self.attached[answer.value] = AttachedClient(answer.value, sender, self._epoch)
                 self.on_doubt(answer.value)
             self._reply(call, answer)

@@ -25,7 +25,7 @@ nuwa:
   backoff_max: 200ms
   log: {heartbeat: 70ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms, retry: 60ms}
 
-zhongkui: {servers: 1}
+zhongkui: {servers: 1, session: 800ms}
 
 load:
   - kind: nuwa-history

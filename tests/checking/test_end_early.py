@@ -169,14 +169,15 @@ def test_a_leader_has_stayed_after_a_stretch_without_elections():
     assert oracle.settled(800 * _MS + _QUIET_NS)
 
 
-def test_a_silent_session_is_waited_for_while_it_counts():
+@pytest.mark.parametrize("gone", ["nuwa.session_lost", "nuwa.session_abandoned"])
+def test_a_silent_session_is_waited_for_while_it_counts(gone: str):
     checker, oracle, notify = _oracles("NW9L")
     (tree,) = (invariant for invariant in checker.invariants if isinstance(invariant, TreeIsAsCommanded))
     sessions: dict[int, Any] = tree.model.sessions
     sessions[7] = object()
     notify("nuwa.session_founded", 100 * _MS, SimpleNamespace(session=7, timeout_ns=600 * _MS))
     assert oracle.settled(1000 * _MS)
-    notify("nuwa.session_lost", 300 * _MS, SimpleNamespace(session=7, owner="a"))
+    notify(gone, 300 * _MS, SimpleNamespace(session=7, owner="a"))
     assert not oracle.settled(1000 * _MS)
     del sessions[7]
     assert oracle.settled(1000 * _MS)

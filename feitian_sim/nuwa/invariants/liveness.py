@@ -94,23 +94,32 @@ class SilentSessionsEnd(BoundedLiveness):
     def _on_session_bootstrapped(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
-    @on("nuwa.session_lost")
-    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
+    @on("nuwa.session_lost", "nuwa.session_abandoned")
+    def _on_client_gone(self, now_ns: int, fact: facts.SessionLost | facts.SessionAbandoned) -> None:
         self._lost[fact.session] = now_ns
 
     def settled(self, now_ns: int) -> bool:
-        """Return whether all sessions that clients have lost have also ended on the servers."""
+        """Return whether all sessions whose clients gave up or died have also ended on the servers."""
         return not any(session in self._tree.model.sessions for session in self._lost)
 
+    @on("run.inspected")
+    def _on_inspected(self, now_ns: int, fact: Fact) -> None:
+        self._check_sessions(now_ns)
+
     def at_end(self, now_ns: int) -> None:
-        """Check that each session that its client gave up has also ended on the servers in time."""
+        """Check the sessions that were left since the last inspection."""
+        self._check_sessions(now_ns)
+
+    def _check_sessions(self, now_ns: int) -> None:
+        """Check that each session whose client gave up or died has also ended on the servers in time."""
         model = self._tree.model
-        for session, lost_ns in self._lost.items():
+        for session, lost_ns in list(self._lost.items()):
             if session not in self._timeouts:
                 continue
             due_ns = max(lost_ns, self._healed_ns) + self._timeouts[session] + self._bound_ns
             if session not in model.sessions:
                 self.evaluated += 1
+                del self._lost[session]
                 continue
             if due_ns > now_ns:
                 continue

@@ -12,7 +12,7 @@ from tests.tools.mutants.mutant import Hunted, Mutant, hunted
 #: entry that has gone out of date costs time and nothing else.
 KNOWN_SEEDS = {
     "NW-03": 5, "NW-13": 1, "NW-15": 15, "NW-17": 2, "NW-18": 5, "NW-19": 1, "NW-27": 5, "OWN-09": 3, "OWN-12": 34,
-    "OWN-13": 3, "OWN-14": 33, "OWN-15": 3, "OWN-16": 15, "OWN-62": 6, "OWN-66": 3, "OWN-67": 3, "OWN-68": 2,
+    "OWN-13": 3, "OWN-14": 33, "OWN-15": 3, "OWN-16": 41, "OWN-62": 6, "OWN-66": 3, "OWN-67": 3, "OWN-68": 2,
     "OWN-69": 3, "ZG-03": 2, "OWN-30": 1, "OWN-81": 8, "OWN-86": 3, "OWN-87": 32, "OWN-89": 1, "OWN-91": 2,
     "OWN-120": 1, "OWN-121": 1, "OWN-125": 1, "FX-01": 1, "FX-10": 7, "FX-14": 12, "OWN-138": 1, "OWN-142": 1,
     "EC-40": 15, "OWN-28": 1, "OWN-36": 1, "OWN-92": 1, "OWN-143": 32, "OWN-224": 8, "OWN-227": 4, "OWN-213": 16,

@@ -20,7 +20,6 @@ from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
 
 _m = Mutant
 _LOCKS = "scenarios/check/locks.yaml"
-_OPERATIONS = "scenarios/check/operations.yaml"
 _WATCHES = "scenarios/check/watches.yaml"
 
 
@@ -384,7 +383,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-14", "a new leader counts silence from the beginning", "Chubby, sec. 2.8", ("NW9",), _expired_at_takeover),
     _m("OWN-15", "sessions end after half of their time", "ZOOKEEPER-1035", ("NW9",), _half_the_time),
     # In check/nuwa no client dies, and a client closes the session that it has given up.
-    _m("OWN-16", "sessions never end", "ZOOKEEPER-1367", ("NW9L", "RG2", "OP1"), _never_expired, _OPERATIONS),
+    _m("OWN-16", "sessions never end", "ZOOKEEPER-1367", ("NW9L", "RG2", "RG3"), _never_expired),
     _m(
         "OWN-18",
         "a conditional write does not look at the version",
