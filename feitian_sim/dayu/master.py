@@ -39,7 +39,8 @@ from feitian_sim.runtime.server_process import ServerProcess
 class MasterContext:
     """Context shared by all masters.
 
-    ``database()`` creates the initial state; ``gate(process)`` and ``operators(process)`` create a leader's clients.
+    ``database()`` creates the initial state; ``gate(process)`` and ``operators(process, epoch)`` create a leader's
+    clients.
     """
 
     datacenter: DataCenter
@@ -50,7 +51,7 @@ class MasterContext:
     database: Callable[[], Database]
     gate: Callable[[ServerProcess], Gate]
     history: DatabaseHistory
-    operators: Callable[[ServerProcess], Operators]
+    operators: Callable[[ServerProcess, int], Operators]
 
 
 class DayuMaster:
@@ -106,7 +107,8 @@ class DayuMaster:
         parts = self._parts
         self.epoch = epoch
         gate = parts.gate(self.process)
-        self.controller = Controller(self.process, self.database, self, gate, parts.operators(self.process), parts.config)
+        operators = parts.operators(self.process, epoch)
+        self.controller = Controller(self.process, self.database, self, gate, operators, parts.config)
         self.controller.start()
 
     def _on_deposed(self) -> None:

@@ -26,9 +26,13 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class PlatformOperators:
-    """The subsystem admin clients that run inside a master's process for one leader term."""
+    """The subsystem admin clients that run inside a master's process for one leader term.
 
-    def __init__(self, context: CellContext, process: ServerProcess) -> None:
+    Their commands carry the term's ``epoch``, so that a late one cannot undo the next controller's work.
+    """
+
+    def __init__(self, context: CellContext, process: ServerProcess, epoch: int) -> None:
+        self._epoch = epoch
         self._context = context
         self._process = process
         self._owner = process.owner.create_part(f"dayu.operators@{process.machine.name}")
@@ -44,11 +48,11 @@ class PlatformOperators:
 
     @cached_property
     def _pangu(self) -> Operator:
-        return self._context.cell(PanguCell).operator_at(self._endpoint)
+        return self._context.cell(PanguCell).operator_at(self._endpoint, self._epoch)
 
     @cached_property
     def _fuxi(self) -> FuxiOperator:
-        return self._context.cell(FuxiCell).create_operator(self._endpoint)
+        return self._context.cell(FuxiCell).create_operator(self._endpoint, self._epoch)
 
     def end(self) -> None:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
@@ -76,7 +80,7 @@ class PlatformOperators:
         if vacate is None or machine not in [server.name for server in self._context.machines(role)]:
             done()
         else:
-            vacate(self._endpoint, machine, returns_to_service, done)
+            vacate(self._endpoint, machine, returns_to_service, done, self._epoch)
 
     def choose_successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""

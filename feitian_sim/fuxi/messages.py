@@ -101,6 +101,8 @@ class ChangeMachines:
     machines: tuple[str, ...]
     action: Literal["drain", "return"]
     token: str = ""
+    #: The fencing token of an elected operator; 0 for any other.
+    epoch: int = 0
 
     @property
     def wire_bytes(self) -> int:

@@ -35,9 +35,13 @@ class _Drain:
 
 
 class FuxiOperator:
-    """The operator's client of the FuxiMaster. Commands are idempotent, so a successor may resend them."""
+    """The operator's client of the FuxiMaster. Commands are idempotent, so a successor may resend them.
 
-    def __init__(self, endpoint: Endpoint, directory: LeaderDirectory, config: FuxiConfig) -> None:
+    ``epoch``: its fencing token, or 0 if it is not elected.
+    """
+
+    def __init__(self, endpoint: Endpoint, directory: LeaderDirectory, config: FuxiConfig, epoch: int = 0) -> None:
+        self._epoch = epoch
         self._sim = endpoint.sim
         self._owner = endpoint.owner
         self._create_token = endpoint.create_token
@@ -76,7 +80,7 @@ class FuxiOperator:
 
         for machine in order.machines:
             self._sim.trace(CommandIssued, f"{machine} in Fuxi", order.action)
-        request = replace(order, token=self._create_token())
+        request = replace(order, token=self._create_token(), epoch=self._epoch)
         self._commands.submit(partial(self._finder.call, request, self._config.call), on_answer, on_denied)
 
     def _await(self, machine: str, drain: _Drain) -> None:

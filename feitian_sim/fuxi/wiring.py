@@ -267,9 +267,9 @@ class FuxiCell:
         )
         return FuxiClient(endpoint, self._election.create_directory(machine), user, self.config)
 
-    def create_operator(self, endpoint: Endpoint) -> FuxiOperator:
+    def create_operator(self, endpoint: Endpoint, epoch: int = 0) -> FuxiOperator:
         """Create an operator client that uses ``endpoint``, whose credential must permit operator calls."""
-        return FuxiOperator(endpoint, self._election.create_directory(endpoint.machine), self.config)
+        return FuxiOperator(endpoint, self._election.create_directory(endpoint.machine), self.config, epoch)
 
     def get_known_apps(self) -> Mapping[str, object] | None:
         """Every application that the serving FuxiMaster knows, also ended ones; None while none serves."""

@@ -69,5 +69,5 @@ class Maintenance:
 
     def _send_command(self, daemon: Daemon, *, returns_to_service: bool) -> CallEvent:
         done = CallEvent(self._sim)
-        self._vacate(daemon.machine.name, returns_to_service, partial(done.arrived, None))
+        self._vacate(daemon.machine.name, returns_to_service, partial(done.arrived, None), 0)
         return done

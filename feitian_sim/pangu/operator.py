@@ -38,7 +38,10 @@ _AWAIT_NS = HOUR
 
 
 class Operator:
-    """Simulated administrator that adds, drains and decommissions the chunk servers of a Pangu cluster."""
+    """Simulated administrator that adds, drains and decommissions the chunk servers of a Pangu cluster.
+
+    ``epoch``: its fencing token, or 0 if it is not elected.
+    """
 
     def __init__(
         self,
@@ -47,7 +50,9 @@ class Operator:
         finder: LeaderFinder,
         machines: Sequence[Machine],
         config: PanguConfig,
+        epoch: int = 0,
     ) -> None:
+        self._epoch = epoch
         self._sim = sim
         self._endpoint = endpoint
         self._finder = finder
@@ -103,7 +108,8 @@ class Operator:
         rejected for it.
         """
         token = self._endpoint.create_token()
-        order = ChangeMembership(tuple(machine.index for machine in machines), action, token, again=done is not None)
+        servers = tuple(machine.index for machine in machines)
+        order = ChangeMembership(servers, action, token, again=done is not None, epoch=self._epoch)
         if action != "add":
             start = partial(self._sim.unfinished.start, self._sim.now, ServerDrained.kind, ORDERED)
             self._ordered[token] = [start() for _ in machines]

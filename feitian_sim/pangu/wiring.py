@@ -415,10 +415,10 @@ class PanguCell:
             self._kuafu.open_endpoint(owner, machine, OPERATOR_PORT, self._identities.issue_for_operator())
         )
 
-    def operator_at(self, endpoint: Endpoint) -> Operator:
+    def operator_at(self, endpoint: Endpoint, epoch: int = 0) -> Operator:
         """Return an operator that uses an existing ``endpoint``, whose credential must permit operator commands."""
         finder = LeaderFinder(endpoint, self._election.create_directory(endpoint.machine))
-        return Operator(self._sim, endpoint, finder, self._datacenter.machines, self._config)
+        return Operator(self._sim, endpoint, finder, self._datacenter.machines, self._config, epoch)
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> PanguClient:
         """Start a client on ``machine``; ``load`` labels its operations and ``traffic_class`` its transfers."""

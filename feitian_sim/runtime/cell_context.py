@@ -16,9 +16,9 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.roster import KnownRoster, Roster
 from feitian_sim.runtime.subsystem import Layout, Subsystem, resolve_reference
 
-#: ``vacate(operator, machine, returns_to_service, done)``: drain a machine's process, or return it to service;
-#: then call ``done``.
-Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
+#: ``vacate(operator, machine, returns_to_service, done, epoch)``: drain a machine's process, or return it to service;
+#: then call ``done``. ``epoch``: the operator's fencing token, or 0 if it is not elected.
+Vacate = Callable[[Endpoint, str, bool, Callable[[], object], int], object]
 
 
 class CellContext:

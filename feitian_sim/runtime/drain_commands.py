@@ -6,11 +6,13 @@ from collections.abc import Callable
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import Endpoint, IncomingCall
+from feitian_sim.runtime.call_order import CallOrder
 from feitian_sim.runtime.command_facts import CommandApplied, CommandIssued
+from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 
-#: ``attempt(operator, machine, returns_to_service, on_reply, on_error)``: send the command once.
-Attempt = Callable[[Endpoint, str, bool, OnReply, OnError], object]
+#: ``attempt(operator, machine, returns_to_service, epoch, on_reply, on_error)``: send the command once.
+Attempt = Callable[[Endpoint, str, bool, int, OnReply, OnError], object]
 
 
 class DrainCommands:
@@ -27,12 +29,14 @@ class DrainCommands:
         self._is_latest_a_return: dict[tuple[Endpoint, str], bool] = {}
         self._drained: dict[tuple[Endpoint, str], None] = {}
 
-    def __call__(self, operator: Endpoint, machine: str, returns_to_service: bool, done: Callable[[], object]) -> None:
+    def __call__(
+        self, operator: Endpoint, machine: str, returns_to_service: bool, done: Callable[[], object], epoch: int = 0
+    ) -> None:
         """See :data:`~feitian_sim.runtime.cell_context.Vacate`."""
         key = operator, machine
 
         def attempt(on_reply: OnReply, on_error: OnError) -> None:
-            self._attempt(operator, machine, self._is_latest_a_return[key], on_reply, on_error)
+            self._attempt(operator, machine, self._is_latest_a_return[key], epoch, on_reply, on_error)
 
         def on_answer(_: object) -> None:
             if returns_to_service and self._is_latest_a_return[key]:
@@ -53,24 +57,21 @@ class DrainCommands:
 class StaleDrainFilter:
     """The server's side of :class:`DrainCommands`: rejects an attempt that a later one has overtaken.
 
-    That happens while the earlier attempt waits for a CPU to verify its capability.
+    The later one comes from the same operator, or from the one that was elected after it.
     """
 
     def __init__(self, role: str) -> None:
         self._role = role
-        # The number of the latest call, by operator and machine.
-        self._latest: dict[tuple[str, str], int] = {}
+        self._order = CallOrder()
+        self._fence = Fence()
 
     def admit(self, call: IncomingCall, machine: str, epoch: int = 0) -> bool:
         """Return whether to apply the command in ``call``; otherwise fail the call.
 
-        The message of the call must have the field ``returns_to_service``.
+        The message of the call must have the fields ``returns_to_service`` and ``epoch``.
         """
-        key = call.sender, machine
-        if call.request.number < self._latest.get(key, 0):
-            call.fail("a later command has been applied")
+        if not (self._fence.admit_command(call) and self._order.admit(call, machine)):
             return False
-        self._latest[key] = call.request.number
         call.server.sim.trace(
             CommandApplied, *_describe(self._role, machine, call.sender, call.message.returns_to_service), epoch
         )

@@ -8,6 +8,8 @@ resource rejects tokens older than the newest that it has seen. Only there can m
 
 from __future__ import annotations
 
+from feitian_sim.kuafu import IncomingCall
+
 
 class Fence:
     """Tracks the newest epoch that one process has seen, and rejects requests with older epochs."""
@@ -25,6 +27,16 @@ class Fence:
             self.rejected += 1
             return False
         self.epoch = epoch
+        return True
+
+    def admit_command(self, call: IncomingCall) -> bool:
+        """Return whether to execute an operator's command; otherwise fail the call.
+
+        The message has the ``epoch`` of an operator that is elected, as Dayu's controller is, and 0 from any other.
+        """
+        if call.message.epoch and not self.admits(call.message.epoch):
+            call.fail("a later operator has been elected")
+            return False
         return True
 
 

@@ -80,6 +80,8 @@ class WorkerRegistration:
         self.known_to = 0
         #: Called when its heartbeats are elided from now on (True), or explicit again.
         self.on_elide: Callable[[bool], object] = noop
+        #: Called with each answer of the leader, and the monotonic time at which its request was sent.
+        self.on_exchange: Callable[[Any, int], object] = noop
         process.daemon.serves = lambda: bool(self.known_to)
         self._owner.on_death(partial(heartbeats.stop, self))
         heartbeats.start(self)
@@ -117,9 +119,10 @@ class WorkerRegistration:
 
         ``on_lost()`` is called if the call fails while no registration is in progress.
         """
-        sent_ns = self._process.machine.sim.now
+        sent_ns = self._process.machine.clock.monotonic_ns
 
         def on_reply(reply: Any) -> None:
+            self.on_exchange(reply, sent_ns)
             self._is_registering = False
             epoch = self._worker.accept_registration(reply)
             if epoch:
@@ -156,12 +159,13 @@ class WorkerRegistration:
             self.finder.call(
                 self._worker.heartbeat(),
                 self._deadline_ns,
-                partial(self._on_heartbeat_reply, self._process.machine.sim.now),
+                partial(self._on_heartbeat_reply, self._process.machine.clock.monotonic_ns),
             )
         else:
             self.register()
 
     def _on_heartbeat_reply(self, sent_ns: int, reply: Any) -> None:
+        self.on_exchange(reply, sent_ns)
         epoch = self._worker.accept_heartbeat_reply(reply)
         if epoch and epoch == self.known_to:
             self._on_confirmed(sent_ns)
@@ -170,7 +174,7 @@ class WorkerRegistration:
 
     def _on_confirmed(self, sent_ns: int) -> None:
         """Elide heartbeats after the leader's confirmation, unless a process pause has made the reply stale."""
-        if self._process.machine.sim.now - sent_ns <= self._deadline_ns:
+        if self._process.machine.clock.monotonic_ns - sent_ns <= self._deadline_ns:
             self._heartbeats.on_acknowledged(self)
 
     def elide(self, elided: bool) -> None:

@@ -85,7 +85,7 @@ def test_the_retry_of_a_drain_does_not_undo_a_later_return():
     harness = _fuxi()
     operator, sent = _operator(harness), []
 
-    def attempt(_: object, __: str, returns_to_service: bool, on_reply: Any, on_error: Any) -> None:
+    def attempt(_: object, __: str, returns_to_service: bool, ___: int, on_reply: Any, on_error: Any) -> None:
         sent.append(returns_to_service)
         on_reply(None) if len(sent) > 1 else on_error(CallError("deadline", ""))
 

@@ -32,6 +32,7 @@ from feitian_sim.fuxi.messages import (
     Demand,
     Ended,
     GetAppStatus,
+    Hello,
     MachineUpdates,
     Register,
     Stop,
@@ -45,6 +46,7 @@ from feitian_sim.kuafu import CallError, IncomingCall
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import Admission, Reason
+from feitian_sim.runtime.call_order import CallOrder
 from feitian_sim.runtime.retry_contract import Execution, RequestTable
 from feitian_sim.runtime.server_process import ServerProcess
 
@@ -98,6 +100,8 @@ class LeaderTerm:
         self._tickets = 0
         # It needs no log: a successor knows applications by name, and other requests by their persisted tokens.
         self._requests = RequestTable()
+        # A registration carries its sender's whole state, so an older one must not follow a newer one.
+        self._registrations = CallOrder()
         self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start_decision, self._drop)
         machine = process.machine
         self._threads = open_meter(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
@@ -146,6 +150,8 @@ class LeaderTerm:
         if isinstance(message, Submit | Stop | ChangeMachines):
             del self._calls[ticket]
             self._requests.serve(call, partial(self._execute, ticket, arrived_ns))
+        elif isinstance(message, Hello | Register) and not self._registrations.admit(call, type(message)):
+            del self._calls[ticket]
         else:
             self._execute(ticket, arrived_ns, call)
         self._admission.finish(started_ns, type(message))

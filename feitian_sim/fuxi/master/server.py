@@ -21,9 +21,10 @@ from feitian_sim.fuxi.permissions import CHANGE_MACHINES, NOTIFY_MASTER, READ_ST
 from feitian_sim.fuxi.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Fact, Owner, Simulation
-from feitian_sim.kuafu import Identities, Kuafu, Need
+from feitian_sim.kuafu import Identities, IncomingCall, Kuafu, Need
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.elected_server import ElectedServer
+from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 
@@ -80,8 +81,13 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         self._recovery: StateRecovery | None = None
         process.daemon.holds = self._estimate_memory_bytes
         process.daemon.export("fuxi.instances_waiting_count", self._count_waiting_instances)
+        self._operator_fence = Fence()
         for request, need in REQUESTS.items():
-            self.serve(request, LeaderTerm.serve, need)
+            self.serve(request, self._serve_change if request is messages.ChangeMachines else LeaderTerm.serve, need)
+
+    def _serve_change(self, term: LeaderTerm, call: IncomingCall) -> None:
+        if self._operator_fence.admit_command(call):
+            term.serve(call)
 
     def _estimate_memory_bytes(self) -> int:
         """Estimate memory use as 10 kB per machine and per unfinished application. Source: own assumption."""

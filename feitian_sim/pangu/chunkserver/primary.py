@@ -109,6 +109,7 @@ class Primary:
         if self._queue_meter.level and not self._queues:
             self._queue_meter.set(0)
         if call.has_expired:
+            # This only sheds load: the lease and the version keep out a late writer.
             call.expire()
             return
         rejection = self._find_rejection(request)
@@ -247,7 +248,7 @@ class Primary:
         self._forget(session)
         self._writes.abort(chunk)
         for address in session.request.secondaries:
-            self._endpoint.call(address, Abort(chunk), self._call_ns, noop, noop)
+            self._endpoint.call(address, Abort(chunk, session.request.version), self._call_ns, noop, noop)
         self._start_next_session(chunk)
         return rejection
 

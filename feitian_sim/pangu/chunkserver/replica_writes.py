@@ -27,6 +27,7 @@ class WriteImpossible(SimulatedError):
 
 @dataclass(slots=True)
 class _Reservation:
+    version: int
     disk: Disk
     length_bytes: int
     timer: Timer
@@ -87,7 +88,7 @@ class ReplicaWrites:
         except SimulatedError as error:
             raise WriteImpossible(str(error)) from error
         timer = self._owner.start_timer(self._session_ns, self._expire, chunk, pipeline)
-        self._rooms[chunk] = _Reservation(disk, length_bytes, timer)
+        self._rooms[chunk] = _Reservation(version, disk, length_bytes, timer)
         return disk
 
     def compute_time_left_ns(self, pipeline: WritePipeline | None) -> int:
@@ -112,6 +113,9 @@ class ReplicaWrites:
 
     def apply(self, request: Apply, done: Callable[[int | None], object]) -> None:
         """Sync the received bytes and add them; ``done`` gets the new length, or None when that fails."""
+        if self._is_superseded(request):
+            done(None)
+            return
         if self._replicas.find_write_offset(request.chunk, request.version) != request.offset_bytes:
             self.abort(request.chunk)
         room = self._rooms.pop(request.chunk, None)
@@ -121,6 +125,11 @@ class ReplicaWrites:
         room.timer.cancel()
         self._syncing[request.chunk] = (room, done)
         room.disk.sync(self._owner, self._on_synced, request, room, commit_seeks=self._commit_seeks)
+
+    def _is_superseded(self, request: Apply | Abort) -> bool:
+        """Return whether the space is reserved for the primary of a later version than that of ``request``."""
+        room = self._rooms.get(request.chunk)
+        return room is not None and room.version > request.version
 
     def _on_synced(self, request: Apply, room: _Reservation) -> None:
         syncing = self._syncing.pop(request.chunk, None)
@@ -189,5 +198,6 @@ class ReplicaWrites:
         self.apply(call.message, on_applied)
 
     def _serve_abort(self, call: IncomingCall) -> None:
-        self.abort(call.message.chunk)
+        if not self._is_superseded(call.message):
+            self.abort(call.message.chunk)
         call.reply(Applied(0))

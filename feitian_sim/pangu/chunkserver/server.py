@@ -7,7 +7,8 @@ failed disks and damaged replicas immediately. Its periodic report lists the rep
 report that the master read. A report with nothing new is elided (not simulated) under the same conditions as heartbeats
 (:mod:`feitian_sim.runtime.heartbeats`), which ignores a load of a few hundred bytes.
 
-The lease that makes it a chunk's primary is in memory only: a restart loses it, and the master grants it again.
+The lease that makes it a chunk's primary is in memory only: a restart loses it, and the master grants it again. Its
+end, and the date of a report, are times on the master's clock (:mod:`.master_clock`).
 """
 
 from __future__ import annotations
@@ -30,6 +31,7 @@ from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.hot_copies import HotCopies
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.log_appends import LogAppends
+from feitian_sim.pangu.chunkserver.master_clock import MasterClock
 from feitian_sim.pangu.chunkserver.primary import Primary
 from feitian_sim.pangu.chunkserver.read_admission import ReadAdmission
 from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
@@ -137,7 +139,12 @@ class ChunkServer:
         self.process.owner.on_death(self.replicas.forget_process)
         if self._config.heartbeat.detects_exit:
             self.process.owner.on_death(partial(self._on_exit, self._machine))
+        self._master_clock = MasterClock(self._config.log.drift_ppm, deadline_ns)
+        self._registration.on_exchange = self._record_master_time
+        self._registration.on_elide = lambda _: self._record_elided_time()
         self._registration.start()
+        if self._registration.known_to:
+            self._record_elided_time()
 
     def _wire_services(self) -> None:
         config = with_parameters(self._config, self.process.daemon.running)
@@ -216,6 +223,23 @@ class ChunkServer:
     def _is_writing(self, chunk: int) -> bool:
         return self._writes.is_writing(chunk) or self._logs.is_writing(chunk)
 
+    # The master's clock
+
+    def _record_master_time(self, reply: HeartbeatSeen | HoldingsRead, sent_ns: int) -> None:
+        self._master_clock.record_exchange(
+            reply.incarnation, master_ns=reply.now_ns, sent_ns=sent_ns, received_ns=self._machine.clock.monotonic_ns
+        )
+
+    def _record_elided_time(self) -> None:
+        """Record the master's time as the exchanges that are not simulated bring it: those before time 0, and elided."""
+        epoch, local_ns = self._registration.known_to or self._master_clock.epoch, self._machine.clock.monotonic_ns
+        self._master_clock.record_exchange(epoch, master_ns=self._sim.now, sent_ns=local_ns, received_ns=local_ns)
+
+    def _read_master_clock(self) -> MasterClock:
+        if self._heartbeats.is_elided(self._registration):
+            self._record_elided_time()
+        return self._master_clock
+
     # Leases and drops
 
     def _holds_lease(self, chunk: int, version: int) -> bool:
@@ -225,11 +249,6 @@ class ChunkServer:
     def _get_lease_epoch(self, chunk: int) -> int:
         return self._leases.get(chunk, (0, 0, 0))[2]
 
-    def _compute_local_expiry_ns(self, until_ns: int) -> int:
-        """Convert a lease's end time to this machine's clock, minus a margin in case that clock runs slow."""
-        left_ns = until_ns - self._sim.now
-        return self._machine.clock.monotonic_ns + left_ns - left_ns * self._config.log.drift_ppm // 1_000_000
-
     def _take_version(self, call: IncomingCall) -> None:
         order: NewVersion = call.message
         if not self._fence.admits(order.epoch):
@@ -238,6 +257,9 @@ class ChunkServer:
         if order.version == 1 and not self._registration.known_to and self.replicas.store.get(order.chunk) is None:
             # The replica would be missing from the report in flight, so the master would not count it.
             call.reply(Failed("the server is registering just now"))
+            return
+        if order.lease_until_ns and order.epoch > self._master_clock.epoch:
+            call.reply(Failed("the server does not know the master's time yet"))
             return
         try:
             disk = self.replicas.choose_write_disk(order.chunk, 0)
@@ -270,7 +292,8 @@ class ChunkServer:
             call.reply(Failed("there is no good replica of the version before", code=code))
             return
         if order.lease_until_ns:
-            self._leases[order.chunk] = (order.version, self._compute_local_expiry_ns(order.lease_until_ns), order.epoch)
+            end_ns = self._read_master_clock().compute_local_end_ns(order.lease_until_ns)
+            self._leases[order.chunk] = (order.version, end_ns, order.epoch)
             if self._sim.facts.wants(LeaseTaken):
                 self._sim.emit(LeaseTaken(self._machine.name, order.chunk, order.version, order.lease_until_ns))
         else:
@@ -394,6 +417,7 @@ class ChunkServer:
             working_disks=replicas.working_disks,
             failed_disks=replicas.failed_disks,
             stops_all_writes=stops_all_writes(self._config, self._machine),
+            made_ns=None if first else self._read_master_clock().compute_earliest_ns(self._machine.clock.monotonic_ns),
         )
 
     def accept_registration(self, reply: HoldingsRead) -> int:

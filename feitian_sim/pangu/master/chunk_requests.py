@@ -177,8 +177,11 @@ class ChunkRequests:
 
     def add(self, ticket: int, request: AddChunk, now_ns: int) -> list[Effect]:
         """Add a chunk at a position of the file. Unsealed chunks from there on are abandoned."""
-        beyond = self._context.state.namespace.list_chunks(request.path)[request.position :]
+        chunks = self._context.state.namespace.list_chunks(request.path)
+        beyond = chunks[request.position :]
         # Rejected before anything is logged.
+        if request.finished is not None and request.finished not in chunks:
+            raise NamespaceError(f"{request.path} has been changed or replaced during the write")
         if beyond and self._context.state.chunks.sealed[beyond].any():
             raise NamespaceError(f"{request.path} has a sealed chunk at position {request.position}")
         effects: list[Effect] = []

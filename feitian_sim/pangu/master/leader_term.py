@@ -19,8 +19,9 @@ from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, Wak
 from feitian_sim.pangu.master.log_records import Record, RequestRejected
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.trace import describe_clone, describe_drops, describe_report, list_new_chunks
-from feitian_sim.pangu.messages.master import CloneChunk, DropReplicas, HoldingsRead
+from feitian_sim.pangu.messages.master import CloneChunk, DropReplicas, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.messages.stripes import RebuildPiece
+from feitian_sim.runtime.call_order import CallOrder
 from feitian_sim.runtime.command_facts import RequestDecided
 
 #: The error returned by a master that is not the active one.
@@ -50,6 +51,7 @@ class LeaderTerm:
         self._owner.on_resume(core.context.detector.discount_pause)
         self._calls: dict[int, IncomingCall] = {}
         self._tickets = 0
+        self._reports = CallOrder()
         self._wake: Timer | None = None
         self._wakes_ns = 0
         self._is_traced = sim.facts.wants(DropRequested) or sim.facts.wants(MasterNotified)
@@ -62,11 +64,20 @@ class LeaderTerm:
 
     def serve(self, call: IncomingCall) -> None:
         """Pass a request to the master's decision logic and execute the resulting effects."""
+        if self._is_overtaken(call):
+            return
         self._tickets += 1
         self._calls[self._tickets] = call
         if self._is_traced and (received := describe_report(self.core.context, call.message)) is not None:
             self._sim.emit(received)
         self.run(self.core.handle(self._tickets, call.message, self._sim.now))
+
+    def _is_overtaken(self, call: IncomingCall) -> bool:
+        """Fail a server's report that arrives after a later one of its kind, as a large one can."""
+        message = call.message
+        if message.__class__ is Holdings:
+            return not self._reports.admit(call, "holdings")
+        return message.__class__ is ReplicasGone and not self._reports.admit(call, message.cause)
 
     def end(self) -> None:
         """Cancel all work in progress, since another master may have been elected."""

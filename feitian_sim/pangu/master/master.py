@@ -252,6 +252,8 @@ class Master:
             case CreateFileWithChunk():
                 # Both records, or neither, are in the log: they are proposed together.
                 made = self._files.create_once(message.path, message.token)
+                if self.context.state.namespace.get_token(message.path) != message.token:
+                    raise NamespaceError(f"{message.path} has been deleted or replaced during the write")
                 first = AddChunk(message.path, 0, message.writer, message.exclude, expected_bytes=message.expected_bytes)
                 return made + self._chunks.add(ticket, first, now_ns)
             case AddStripe():
@@ -517,7 +519,7 @@ class Master:
         self._note_space(message, now_ns)
         if known:
             self.context.detector.record_heartbeat(message.server, message.sent_ns, now_ns)
-        return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation))]
+        return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation, now_ns))]
 
     def _note_space(self, message: Heartbeat, now_ns: int) -> None:
         if message.server in self.context.registered:

@@ -299,7 +299,8 @@ class ReplicaTracker:
         view = context.view
         if context.state.roster.is_out(server):
             # No file needs the replicas of a server that was retired or not added yet.
-            return [Reply(ticket, HoldingsRead(report.chunks, report.versions, context.incarnation, report.changes))]
+            answer = HoldingsRead(report.chunks, report.versions, context.incarnation, report.changes, now_ns)
+            return [Reply(ticket, answer)]
         if not report.first and server not in context.registered:
             return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], 0))]
         context.registered[server] = None
@@ -319,12 +320,13 @@ class ReplicaTracker:
         # Replicas that are counted, and are not as they should be. The report may be older than the last change of a
         # chunk, and the replica of an open chunk may still be to come. Those are to be reported again.
         doubtful = self._select_counted(stale if report.first else np.concatenate([stale, report.gone]), server)
-        quiet = context.locations.are_untouched_since(doubtful, now_ns - context.config.client.call_deadline)
+        made_ns = self._date_report(report, now_ns)
+        quiet = context.locations.are_untouched_since(doubtful, made_ns)
         certain = quiet & (context.state.chunks.sealed[doubtful] | np.isin(doubtful, stale))
         # A replica whose version is just being agreed on is not counted yet, and is reported again, too.
         opening = np.array([context.is_opening(chunk) for chunk in stale.tolist()], dtype=np.bool_)
         # So is one that seems too short or too old for a chunk that has just changed: the report may be older.
-        opening |= self._may_have_caught_up(stale, now_ns)
+        opening |= self._may_have_caught_up(stale, made_ns)
         changing, read = doubtful[~certain], report.changes if certain.all() and not opening.any() else 0
         stale = stale[~opening & ~np.isin(stale, changing)]
         if report.first:
@@ -333,7 +335,8 @@ class ReplicaTracker:
         else:
             missing = doubtful[certain]
             if known.all() and not len(missing):
-                return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], context.incarnation, read))]
+                answer = HoldingsRead(report.chunks[:0], report.versions[:0], context.incarnation, read, now_ns)
+                return [Reply(ticket, answer)]
         fresh = report.chunks[good & ~known]
         enough = context.count_missing(fresh) <= 0
         surplus, wanted = fresh[enough], fresh[~enough]
@@ -368,20 +371,25 @@ class ReplicaTracker:
             context.orphans.add(server, drop[is_cloned].tolist(), now_ns)
             drop = drop[~is_cloned]
         is_dropped = np.isin(report.chunks, drop)
-        answer = HoldingsRead(report.chunks[is_dropped], report.versions[is_dropped], context.incarnation, read)
+        answer = HoldingsRead(report.chunks[is_dropped], report.versions[is_dropped], context.incarnation, read, now_ns)
         return [*effects, Reply(ticket, answer)]
 
     def _list_unconfirmed(self, server: int) -> list[int]:
         """Return the chunks that are being copied to a server, and its orphans, which include unanswered copies."""
         return [*self._context.repair.slots.list_incoming(server), *self._context.orphans.list_on(server)]
 
-    def _may_have_caught_up(self, stale: Ints, now_ns: int) -> npt.NDArray[np.bool_]:
+    def _date_report(self, report: Holdings, now_ns: int) -> int:
+        """Return the time from which a report may be missing changes: a call deadline ago, or its date if earlier."""
+        recent_ns = now_ns - self._context.config.client.call_deadline
+        return recent_ns if report.made_ns is None else min(recent_ns, report.made_ns)
+
+    def _may_have_caught_up(self, stale: Ints, made_ns: int) -> npt.NDArray[np.bool_]:
         """Return a mask of the replicas that were reported too short or too old, but may be good since the report.
 
-        Their chunk changed within the last call deadline, so the report may be older than the change.
+        Their chunk has changed since ``made_ns``, so the report may be older than the change.
         """
         context = self._context
-        has_changed = ~context.locations.are_untouched_since(stale, now_ns - context.config.client.call_deadline)
+        has_changed = ~context.locations.are_untouched_since(stale, made_ns)
         has_changed[has_changed] = [context.state.chunks.knows(chunk) for chunk in stale[has_changed].tolist()]
         return has_changed
 

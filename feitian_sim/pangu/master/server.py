@@ -45,6 +45,7 @@ from feitian_sim.pangu.messages.permissions import (
 )
 from feitian_sim.replog import Group, ReplicatedLog
 from feitian_sim.runtime.elected_server import ElectedServer
+from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.runtime.server_process import ServerProcess
@@ -145,8 +146,9 @@ class MasterServer(ElectedServer[LeaderTerm]):
         process.daemon.serves = lambda: self._log.is_up_to_date
         process.daemon.export("pangu.chunks_at_risk_count", self._count_chunks_at_risk)
         super().__init__(process, parts.election, NOT_ACTIVE)
+        self._operator_fence = Fence()
         for request, need in REQUESTS.items():
-            self.serve(request, self._decide, need)
+            self.serve(request, self._decide_change if request is messages.ChangeMembership else self._decide, need)
 
     @property
     def earlier_records(self) -> MasterLog | None:
@@ -269,6 +271,10 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self._parts.after_decision()
         self._parts.on_turn()
+
+    def _decide_change(self, term: LeaderTerm, call: IncomingCall) -> None:
+        if self._operator_fence.admit_command(call):
+            self._decide(term, call)
 
     def _decide(self, term: LeaderTerm, call: IncomingCall) -> None:
         self._parts.before_decision()

@@ -132,6 +132,7 @@ class Abort:
     """Primary to secondary: cancel a write and free the space reserved for it."""
 
     chunk: int
+    version: int
 
 
 @record

@@ -382,6 +382,8 @@ class Holdings:
     working_disks: int = 1
     failed_disks: tuple[int, ...] = ()
     stops_all_writes: bool = False
+    #: A time on the master's clock that was not after the report was made; None in a registration.
+    made_ns: int | None = None
 
     @property
     def wire_bytes(self) -> int:
@@ -400,6 +402,8 @@ class HoldingsRead:
     incarnation: int
     #: Number of the server's replica changes that need not be reported again.
     changes: int = 0
+    #: The time on the master's clock.
+    now_ns: int = 0
 
     @property
     def wire_bytes(self) -> int:
@@ -427,6 +431,8 @@ class HeartbeatSeen:
 
     known: bool
     incarnation: int
+    #: The time on the master's clock.
+    now_ns: int = 0
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -476,6 +482,8 @@ class ChangeMembership:
     action: Action
     token: str
     again: bool = False
+    #: The fencing token of an elected operator; 0 for any other.
+    epoch: int = 0
 
     @property
     def wire_bytes(self) -> int:

@@ -171,6 +171,8 @@ class DrainRouter:
     """
 
     returns_to_service: bool = False
+    #: The fencing token of an elected operator; 0 for any other.
+    epoch: int = 0
 
 
 def list_error_codes(answer: object) -> tuple[str, ...]:

@@ -260,6 +260,10 @@ def build(context: CellContext, config: AceConfig) -> AceCell:
     return cell
 
 
-def _vacate(operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError) -> None:
+def _vacate(
+    operator: Endpoint, machine: str, returns_to_service: bool, epoch: int, on_reply: OnReply, on_error: OnError
+) -> None:
     """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
-    operator.call(f"tcp://{machine}:{ROUTER_PORT}", m.DrainRouter(returns_to_service), _DRAIN_NS, on_reply, on_error)
+    operator.call(
+        f"tcp://{machine}:{ROUTER_PORT}", m.DrainRouter(returns_to_service, epoch), _DRAIN_NS, on_reply, on_error
+    )

@@ -190,13 +190,14 @@ class EcsCell:
         self._ready.open(partial(self._sim.call_later, SECOND))
 
     def _vacate(
-        self, operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError
+        self, operator: Endpoint, machine: str, returns_to_service: bool, epoch: int, on_reply: OnReply, on_error: OnError
     ) -> None:
         """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
         finder = self._finders.get(operator)
         if finder is None:
             finder = self._finders[operator] = LeaderFinder(operator, self._election.create_directory(operator.machine))
-        finder.call(VacateHost(machine, returns_to_service), 2 * self.config.hosts.evacuation_timeout, on_reply, on_error)
+        order = VacateHost(machine, returns_to_service, epoch)
+        finder.call(order, 2 * self.config.hosts.evacuation_timeout, on_reply, on_error)
 
     # Interface for other packages
 

@@ -65,6 +65,8 @@ class DatabaseAgent:
             member.resume()
 
 
-def vacate(operator: Endpoint, machine: str, returns_to_service: bool, on_reply: OnReply, on_error: OnError) -> None:
+def vacate(
+    operator: Endpoint, machine: str, returns_to_service: bool, epoch: int, on_reply: OnReply, on_error: OnError
+) -> None:
     """See :data:`~feitian_sim.runtime.drain_commands.Attempt`."""
-    operator.call(format_agent_address(machine), m.StopMembers(returns_to_service), _STOP_NS, on_reply, on_error)
+    operator.call(format_agent_address(machine), m.StopMembers(returns_to_service, epoch), _STOP_NS, on_reply, on_error)

@@ -230,6 +230,8 @@ class StopMembers:
     """
 
     returns_to_service: bool = False
+    #: The fencing token of an elected operator; 0 for any other.
+    epoch: int = 0
 
 
 @record
