@@ -103,7 +103,7 @@ def test_a_run_ends_at_the_same_time_whoever_evaluates_it():
 def test_a_core_that_answers_nobody_is_waited_for(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(NuwaClient, "_finish", lambda *_: None)
     generator = _generator(0.0)
-    finding, end_ns = _run(generator, generator.draw_trial(1))
+    finding, end_ns = _run(generator, replace(generator.draw_trial(1), invariants=("NW15",)))
     assert end_ns == _END_NS
     assert finding.invariant == "NW15"
 

@@ -161,9 +161,9 @@ def test_an_upgrade_does_not_return_a_drained_host_to_service():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("after_ns", "restarts"), [(10_000, 0), (200_000, 1), (2 * SECOND, 1)])
-def test_database_servers_restart_when_their_host_is_returned(after_ns: int, restarts: int):
-    """The return overtakes the drain, whose capability is being verified; follows it closely; or comes much later."""
+@pytest.mark.parametrize("after_ns", [10_000, 200_000, 2 * SECOND])
+def test_database_servers_restart_when_their_host_is_returned(after_ns: int):
+    """The return arrives while the drain's capability is being verified; follows it closely; or comes much later."""
     platform = build(load_text(_SERVICES + "rds: {databases: [{name: bank, dataset: {kind: bank}}]}\n"))
     sim, cell, recovered = platform.sim, platform.cell(RdsCell), []
     operator = _operator(platform)
@@ -176,5 +176,5 @@ def test_database_servers_restart_when_their_host_is_returned(after_ns: int, res
 
     sim.call_at(15 * SECOND, drain_and_return)
     platform.simulate()
-    assert len(recovered) == restarts
+    assert len(recovered) == 1
     assert not any(member._is_paused for host in platform.datacenter.machines for member in cell.program.on(host))
