@@ -61,8 +61,7 @@ def build_report(folder: Path) -> Report:
     data = RunData(folder)
     sections: list[Section] = [tabulate_summary(data)]
     if results.violation:
-        is_history = any(run.count("workloads.conflict") for run in data.runs)
-        sections += describe_violation(results.violation, is_history=is_history)
+        sections += describe_violation(results.violation, is_history=_has_conflict(data))
     else:
         sections.append(tabulate_expectations(data.expectations, results.runs))
     diagnostics: list[Diagnostic] = []
@@ -114,6 +113,10 @@ def _describe_first_run(data: RunData, results: Results, run: Tables, scope: str
     yield from describe_details(data, run, results.runs, scope)
 
 
+def _has_conflict(data: RunData) -> bool:
+    return any(run.count("workloads.conflict") for run in data.runs)
+
+
 def _has_shuffle_cache(scenario: Mapping[str, Any]) -> bool:
     fuxi = scenario.get("fuxi") or {}
     return bool(fuxi.get("jobs", {}).get("shuffle", {}).get("page_cache"))
@@ -125,7 +128,10 @@ def _list_links(data: RunData, results: Results) -> Iterator[Link]:
         yield Link("Answers", f"{{directory}}/{path.parent.relative_to(results.directory.absolute()).as_posix()}")
     has_failed = any(verdict.runs_failed for verdict in data.expectations)
     has_errors = any(load.total and load.total.errors for load in answer.loads)
-    if answer.violated_run is not None:
+    # A history is judged after the run, so no event causes its violation.
+    if _has_conflict(data):
+        yield Link("Explore", ("feitian", "explore", "{directory}"))
+    elif answer.violated_run is not None:
         run = ("--run", str(answer.violated_run)) if answer.violated_run else ()
         yield Link("Explain", ("feitian", "why", "{directory}", *run, "--fact", "run.violated:0"))
     elif has_failed or (has_errors and not answer.timeline.triggers):

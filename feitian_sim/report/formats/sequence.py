@@ -102,7 +102,7 @@ def draw_sequence(directory: Path, run: int, selection: Selection, listener: Lis
     notes = [*_list_triggers(stored, recording, participants), *_list_changes(recording, participants)]
     end_ns = _to_ns(stored.duration_s)
     if repetition.violation and recording.covers(end_ns):
-        notes.append(_Note(end_ns, inf, (), f"FAILED: {repetition.violation}"))
+        notes.append(_Note(end_ns, inf, (), f"FAILED: {repetition.violation.splitlines()[0]}"))
     for width in _TEXT_WIDTHS:
         cuts = [f"Messages are cut to {width} characters, to keep within Mermaid's limit."] if width else []
         lines = [
