@@ -20,6 +20,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware.flows.engine import Flow
+from feitian_sim.hardware.network.message_faults import MessageFault
 from feitian_sim.hardware.network.messages import Messenger
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.hardware.power.draw import ONE
@@ -302,7 +303,7 @@ class MeasuredMessenger(Messenger):
         args: tuple[Any, ...],
         on_loss: Callable[..., object] | None = None,
         on_copy: Callable[..., object] | None = None,
-    ) -> None:
+    ) -> MessageFault | None:
         """See :class:`Messenger`."""
         if source is not target and source.up:
             left, network = source.account, self._network  # type: ignore[attr-defined]
@@ -310,4 +311,4 @@ class MeasuredMessenger(Messenger):
             left.sent_bytes += size_bytes
             if target.up and (network.is_fault_free or network.connected(source, target)):
                 target.account.received_bytes += size_bytes  # type: ignore[attr-defined]
-        super().carry(source, target, size_bytes, lead_ns, take_ns, tail_ns, deliver, args, on_loss, on_copy)
+        return super().carry(source, target, size_bytes, lead_ns, take_ns, tail_ns, deliver, args, on_loss, on_copy)

@@ -44,7 +44,7 @@ class LossRecovery:
         """Acknowledge a message that has reached the other end, if that reveals a loss."""
         if self._lost:
             end, args = self._end, (self._loss_count,)
-            self._kuafu.carry(end.peer, end.machine, RESET_BYTES, 0, 0, 0, self._repair, args, self._on_ack_lost)
+            self._kuafu.messenger.carry_ack(end.peer, end.machine, RESET_BYTES, self._repair, args, self._on_ack_lost)
         else:
             self._timeout_count = 0
 

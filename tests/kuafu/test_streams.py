@@ -2,10 +2,12 @@
 
 import pytest
 
+from feitian_sim.faults.wiring import install
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.kuafu.call import Once
-from tests.support.faults.message_harness import NIC, Ask, MessageHarness, Note
+from feitian_sim.kuafu.method_stats import format_method_name
+from tests.support.faults.message_harness import FAULT, NIC, Ask, MessageHarness, Note
 from tests.support.kuafu.harness import NEED, Echo, Harness
 
 THERE = {"kind": "network-message", "source": "r0/m0", "target": "r1/m0"}
@@ -102,6 +104,25 @@ def test_a_message_and_a_reply_wait_for_the_permission_check_of_an_earlier_messa
     first.call(second.address, Echo(0), SECOND, lambda note: seen.append(note.number), harness.ended)
     harness.run(1)
     assert seen == [1, 2, 3]
+
+
+def test_a_note_and_a_reply_wait_behind_a_stalled_call():
+    harness, seen = MessageHarness(), []
+    server, caller = harness.servers[0], harness.caller
+    stall = {"kind": "rpc-failure", "at": "0s", "target": {"machine": "r1/m0"}, "effects": ["stall"]}
+    fault = FAULT.validate_python({**stall, "message": format_method_name(Ask)})
+    install(harness.sim, harness.datacenter, [], [fault], kuafu=harness.kuafu)
+
+    def serve(call):
+        harness.call(1)
+        harness.notify(2)
+        call.reply(Note(3))
+
+    caller.serve(Echo, serve, NEED)
+    server.call(caller.address, Echo(0), SECOND, lambda _: seen.extend(list_received(harness)), seen.append)
+    harness.run(1)
+    assert [text for _, text in seen] == [repr(Ask(1)), repr(Note(2))]
+    assert seen[0][0] > 100 * MILLISECOND
 
 
 def test_the_handshake_keeps_the_order_of_all_processes():

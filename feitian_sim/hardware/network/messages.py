@@ -271,6 +271,18 @@ class Messenger:
         self._sim.call_later(due_ns - now_ns, self._enter, message)
         return None
 
+    def carry_ack(
+        self,
+        source: Station,
+        target: Station,
+        size_bytes: int,
+        deliver: Callable[..., object],
+        args: tuple[Any, ...],
+        on_loss: Callable[..., object],
+    ) -> None:
+        """As :meth:`carry`, for an acknowledgement of TCP. Most of those are not simulated, so no account counts any."""
+        Messenger.carry(self, source, target, size_bytes, 0, 0, 0, deliver, args, on_loss)
+
     def _carry_with_faults(
         self,
         pair: _Pair,

@@ -67,6 +67,15 @@ def test_what_a_fault_does_to_the_first_of_three_one_way_messages(effect, notes,
     assert [receive("note"), receive("log"), receive("datagram")] == [notes, log, datagrams]
 
 
+def test_a_log_is_reordered_in_a_run_that_keeps_accounts() -> None:
+    harness = MessageHarness({**THERE, "number": FIRST, "effect": "reorder", "delay": "50ms"}, measured=True)
+    harness.kuafu.disorder_tolerant_classes.add(Note)
+    for number in range(2):
+        harness.notify(number)
+    harness.run(1)
+    assert harness.record_contact(Note) == [1, 0]
+
+
 def test_a_late_request_holds_up_those_behind_it() -> None:
     harness = MessageHarness({**THERE, "number": FIRST, "effect": "delay", "delay": "50ms"})
     for number in range(3):

@@ -61,9 +61,9 @@ def as_scenario(deviation: Deviation) -> dict[str, Any]:
 class MessageHarness:
     """A server on r1/m0 and one on r0/m1, a caller on r0/m0; ``seen`` is every canonical fact but those of faults."""
 
-    def __init__(self, *faults: dict[str, Any], seed: int = 1) -> None:
+    def __init__(self, *faults: dict[str, Any], seed: int = 1, measured: bool = False) -> None:
         self.sim = Simulation(seed=seed)
-        self.datacenter = DataCenter(self.sim, ClusterConfig(racks=2, machines_per_rack=3))
+        self.datacenter = DataCenter(self.sim, ClusterConfig(racks=2, machines_per_rack=3), measured=measured)
         self.network = self.datacenter.network
         self.kuafu = Kuafu(self.sim, self.datacenter, PlainGuard())
         self.deviations = deviations(self.sim)

@@ -5,6 +5,7 @@ or its successor has asked for since: stop an instance that was started again, o
 """
 
 from feitian_sim.kuafu import IncomingCall
+from feitian_sim.runtime.call_order import CallOrder
 from feitian_sim.services.ecs import messages as m
 
 
@@ -12,8 +13,7 @@ class LateRequestFilter:
     """Turns away the attempts that a later change has overtaken, during one term of the master."""
 
     def __init__(self) -> None:
-        # The number of the latest call, by sender and by the instance or disk that it changes.
-        self._latest: dict[tuple[str, str], int] = {}
+        self._order = CallOrder()
         # By user: the highest epoch in its requests for instances.
         self._epochs: dict[str, int] = {}
 
@@ -25,12 +25,8 @@ class LateRequestFilter:
                 call.fail("a later leader has requested an instance")
                 return False
             self._epochs[message.user] = message.epoch
-        if subject := _name_subject(message):
-            if call.request.number < self._latest.get((call.sender, subject), 0):
-                call.fail(f"a later change of {subject} has been served")
-                return False
-            self._latest[call.sender, subject] = call.request.number
-        return True
+        subject = _name_subject(message)
+        return not subject or self._order.admit(call, subject)
 
 
 def _name_subject(message: object) -> str:
