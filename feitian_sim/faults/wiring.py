@@ -114,9 +114,11 @@ def _find_explicit_span(fault: Fault) -> tuple[int, float]:
     if fault.trigger == "message":
         return 0, 0
     lasting = fault.lasting
-    if fault.at is None or fault.jitter or not isinstance(lasting, Constant):
+    if fault.jitter or not isinstance(lasting, Constant):
         return 0, math.inf
-    return fault.at, fault.at + lasting.value
+    if fault.when is not None and fault.until is not None:
+        return fault.start, fault.until + lasting.value
+    return (0, math.inf) if fault.at is None else (fault.at, fault.at + lasting.value)
 
 
 class InstalledFault:

@@ -3,7 +3,7 @@
 import pytest
 
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.scenario import load_text
+from feitian_sim.scenario import load, load_text
 
 
 def _draw_delays(profile: str, faults_until: str) -> list[tuple[int, int]]:
@@ -22,11 +22,24 @@ def _draw_delays(profile: str, faults_until: str) -> list[tuple[int, int]]:
 @pytest.mark.parametrize("profile", ["swarm", "network"])
 def test_delays_above_a_second_are_common_and_reach_two(profile: str):
     delays_us = [delay_us for delay_us, _ in _draw_delays(profile, "3s")]
-    # 100 seeds x 0.3 x (2 - 1) / (2 - 0.3) = 18.
-    assert sum(delay_us > 1_000_000 for delay_us in delays_us) >= 10
+    # 100 seeds x 0.4 x (1 + (2 - 1) / (2 - 0.3)) / 2 = 32.
+    assert sum(delay_us > 1_000_000 for delay_us in delays_us) >= 20
     assert 1_800_000 < max(delays_us) <= 2_000_000
 
 
 @pytest.mark.parametrize("phase_s", [1, 3, 10])
 def test_the_last_delayed_message_arrives_within_the_fault_phase(phase_s: int):
     assert max(arrives_us for _, arrives_us in _draw_delays("swarm", f"{phase_s}s")) <= phase_s * 1_000_000
+
+
+@pytest.mark.slow
+def test_a_delay_that_waits_for_a_call_is_over_within_the_fault_phase_too():
+    generator = TrialGenerator(load("scenarios/check/nuwa.yaml"))
+    ends_us = [
+        sum(int(fault[key].removesuffix("us")) for key in ("until", "duration", "delay"))
+        for seed in range(40)
+        for fault in generator.draw_trial(seed, settings=()).faults
+        if fault["kind"] == "network-delay" and "when" in fault
+    ]
+    assert ends_us
+    assert max(ends_us) <= generator.check.faults_until // 1000

@@ -235,7 +235,9 @@ class TrialGenerator:
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(create_stream("delays"), self.targets, until_ns))
         if "delay" in PROFILES[self.profile].on:
-            faults += draw_long_delays(FaultSampler(create_stream("long delays"), self.targets, until_ns), until_ns)
+            occurrences = self.trigger_kinds.occurrences if triggers and self.profile in TRIGGERED_PROFILES else ()
+            sampler = FaultSampler(create_stream("long delays"), self.targets, until_ns)
+            faults += draw_long_delays(sampler, until_ns, occurrences)
         if self.profile != "none":
             faults += self._draw_quorum_splits(create_stream("quorums"))
         if self.check.keep_faults:
