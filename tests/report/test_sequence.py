@@ -133,7 +133,7 @@ def test_a_diagram_has_each_message_of_a_users_servers(scenario: Path):
         ({"kind": "network-partition", "duration": "9s", "groups": [["r0"], ["clients/m0"]]}, "p0-xp1"),
         ({"kind": "process-kill", "restart_after": "9s", "target": {"role": "plugin.peer"}}, "p1-xp2"),
         ({"kind": "process-pause", "duration": "300ms", "target": {"role": "plugin.counter"}}, "arrives at +300.0 ms"),
-        ({"kind": "process-pause", "duration": "300ms", "target": {"role": "plugin.counter"}}, "after its deadline\n"),
+        ({"kind": "process-pause", "duration": "300ms", "target": {"role": "plugin.counter"}}, "too late"),
     ],
 )
 def test_a_message_that_is_lost_or_late_is_marked(scenario: Path, fault: dict[str, object], expected: str):
@@ -143,6 +143,13 @@ def test_a_message_that_is_lost_or_late_is_marked(scenario: Path, fault: dict[st
     assert "-x" not in before
     assert expected in feitian_sim.export_sequence(results, trust=True).text
     assert ("-x" in after) == ("-x" in expected)
+
+
+def test_a_call_that_the_server_drops_is_marked(scenario: Path):
+    shedding = "    drop_expired = True\n\n    def start(self):\n        yield self.compute('100ms')\n"
+    scenario.with_name("counter.py").write_text(_PLUGIN.replace("    def start(self):\n", shedding))
+    results = feitian_sim.run(scenario, figures=False)
+    assert "is dropped after its deadline" in feitian_sim.export_sequence(results, start="0s", trust=True).text
 
 
 def test_an_election_has_as_many_messages_as_kuafu_counted(tmp_path: Path):
