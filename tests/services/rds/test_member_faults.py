@@ -69,7 +69,8 @@ def test_a_fault_of_the_primary_costs_its_lease_and_no_commit(fault: str, overri
 @pytest.mark.parametrize("down_s", [18, 27])
 def test_a_host_that_also_ran_the_service_master_is_back_soon_after_its_reboot(down_s: int):
     """The next ServiceMaster requests a worker on the crashed host. That request arrives after the reboot."""
-    result = run_with(f"machine-crash, duration: {down_s}s", LOCAL, f"duration={down_s + 15}s")
+    result = run_with(f"machine-crash, duration: {down_s}s", LOCAL, f"duration={down_s + 15}s", "seed=1")
+    # With this seed, the ServiceMaster runs on the host of the primary.
     assert "lock-lost" in result.tables.read_column("fuxi.app_master_ended", "reason")
     assert not list_unhealthy(result)
 
