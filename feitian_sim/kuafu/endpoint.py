@@ -75,6 +75,7 @@ class Endpoint:
         "is_progressing",
         "is_retired",
         "machine",
+        "may_delay_replies",
         "owner",
         "proxy",
         "release",
@@ -117,6 +118,8 @@ class Endpoint:
         self._check_queues = CheckQueues()
         #: Whether a request is dropped if its timeout ends before it leaves the inbox.
         self.drops_expired = True
+        #: Whether a fault may make the process slow to send a reply, so that its later messages leave first.
+        self.may_delay_replies = True
         self._backlog_since_ns = 0
         self._once: dict[type, None] = {}
         self._replies: ReplyTable | None = None
@@ -608,7 +611,7 @@ class Endpoint:
         assert not call.answered, f"{type(call.message).__name__} was answered twice at {self.address}"
         call.answered = True
         sim = self._kuafu.sim
-        if sim.delays:
+        if sim.delays and self.may_delay_replies:
             late_ns += sim.get_injected_delay_ns("reply", self.machine.name, sim.now)
         if late_ns:
             # The handler sees the call as answered, but it is still reset if the process dies before the reply is sent.

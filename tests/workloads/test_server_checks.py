@@ -26,3 +26,13 @@ def _find_failure(name, seeds, *overrides):
 )
 def test_a_lease_without_a_fencing_token_fails(seeds, timeout_s):
     assert "an old holder's write arrives" in str(_find_failure("lease", seeds, f"load[0].timeout_s={timeout_s}"))
+
+
+@pytest.mark.parametrize(
+    "seeds",
+    # The known seeds have partitions, pauses, crashes, stalled calls, late replies and a reordering network.
+    [pytest.param((0, 1, 10, 94), marks=pytest.mark.slow), pytest.param(range(100), marks=pytest.mark.release)],
+    ids=["known", "all"],
+)
+def test_an_ordered_stream_passes(seeds):
+    assert _find_failure("stream", seeds) is None

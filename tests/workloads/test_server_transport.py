@@ -81,8 +81,9 @@ MIXED = """
         ],
         ["{kind: network-loss, at: 5ms, duration: 100ms, loss: 30%, target: {machine: r1/m0}}"],
         [f"{{kind: process-pause, when: {{reply: plugin.Ping, every: 1, times: 10}}, duration: 25ms, {FIRST}}}"],
+        ["{kind: random-delay, at: 0s, duration: 1s, point: reply, share: 50%, up_to: 5ms, target: {machine: r1/m0}}"],
     ],
-    ids=["healthy", "pause", "loss", "pause-at-a-reply"],
+    ids=["healthy", "pause", "loss", "pause-at-a-reply", "late-replies"],
 )
 def test_replies_notes_and_calls_reach_the_code_in_the_order_of_their_sending(tmp_path, wait, recovery, faults):
     server = MIXED.format(wait=wait, recovery=recovery)

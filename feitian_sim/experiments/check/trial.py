@@ -76,6 +76,8 @@ _EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
 _CHAINED, _STEPWISE = 0.3, 0.3
 #: Share of the seeds that cut off a user-defined phase 2 quorum.
 _QUORUM_SPLIT = 0.3
+#: Of the seeds of ``swarm`` with long delays, the share without other random faults, which often mask a late request.
+_LONG_DELAYS_ALONE = 0.35
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,15 +236,20 @@ class TrialGenerator:
         faults = [] if is_aimed else draw_faults(self.profile, self.targets, create_stream, until_ns)
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(create_stream("delays"), self.targets, until_ns))
+        alone: list[dict[str, Any]] = []
         if "delay" in PROFILES[self.profile].on:
             occurrences = self.trigger_kinds.occurrences if triggers and self.profile in TRIGGERED_PROFILES else ()
             sampler = FaultSampler(create_stream("long delays"), self.targets, until_ns)
-            faults += draw_long_delays(sampler, until_ns, occurrences)
+            faults += (long_delays := draw_long_delays(sampler, until_ns, occurrences))
+            alone = long_delays if self.profile == "swarm" and sampler.chance(_LONG_DELAYS_ALONE) else []
         if self.profile != "none":
             faults += self._draw_quorum_splits(create_stream("quorums"))
+        faults = alone or faults
         if self.check.keep_faults:
             faults += map(_convert_to_plain, self.loaded.data.get("faults", ()))
-        if is_aimed:
+        if alone:
+            triggered = []
+        elif is_aimed:
             triggered = (draw_chains if style < _CHAINED else draw_step_failures)(chains, self.trigger_kinds)
         elif triggers and self.profile in TRIGGERED_PROFILES:
             triggered = draw_triggers(create_stream("triggers"), self.trigger_kinds)
@@ -250,7 +257,7 @@ class TrialGenerator:
                 triggered += draw_failing_calls(create_stream("calls"), self.trigger_kinds)
         else:
             triggered = []
-        if triggers and self.profile in TRIGGERED_PROFILES:
+        if triggers and self.profile in TRIGGERED_PROFILES and not alone:
             triggered += draw_leadership_stalls(create_stream("leadership"), self.trigger_kinds)
             triggered += draw_reconnections(create_stream("reconnections"), self.trigger_kinds)
         if settings is None:

@@ -32,8 +32,8 @@ class RandomDelay(Fault):
     kind: Literal["random-delay"]
     target: Target = Field(description="On which machines: machine, rack, power_domain, role, leader or follower.")
     point: Point = Field(
-        description="What is late: a sync of a disk, the reply to a call, or a timer on the machine's clock (elections, "
-        "leases, sessions)."
+        description="What is late: a sync of a disk, a built-in server's reply to a call, or a timer on the machine's "
+        "clock (elections, leases, sessions)."
     )
     share: Ratio = Field(
         default=0.1, gt=0, description="Share of them that are late (ratio); default 10%. Source: chosen."

@@ -79,6 +79,8 @@ class HostedServer:
     def _boot(self) -> None:
         process = self.process
         disk = next(iter(process.machine.disks), None)
+        # The return of a handler is the sending of its reply, which no later message may overtake.
+        process.endpoint.may_delay_replies = False
         self._has_started = False
         self._mailbox = Mailbox(process.machine.sim, process.owner, is_open=False)
         self._server = self._server_class(process.endpoint, self._directory, process.daemon.name, self._mailbox, disk)
