@@ -134,3 +134,21 @@ def test_the_masters_time_is_bounded_by_an_exchange_and_the_drift():
     clock.record_exchange(0, master_ns=0, sent_ns=200, received_ns=201)
     assert clock.compute_earliest_ns(1_140) == 5_000 + 990
     assert clock.compute_local_end_ns(6_000) == 100 + 990
+
+
+def test_a_server_takes_no_version_of_blocks_that_its_late_registration_would_deny(
+    held: HeldCalls, servers: dict[int, ChunkServer]
+):
+    """The master would take the replica for stale, and could start a copy over it, which first destroys it."""
+    harness = CellHarness(racks=3, per_rack=1, chunk_size="1MiB")
+    client = harness.client("r0/m0")
+    harness.do(client.create_blocks("/disk", MIB))
+    (chunk,) = harness.chunks("/disk")
+    held.hold(Holdings)
+    servers[2].daemon.kill()
+    servers[2].daemon.start()
+    before = servers[2].replicas.store.get(chunk).version
+    harness.sim.process(client.open_blocks("/disk"))
+    wait(harness, 0.1)
+    assert held.messages
+    assert [servers[server].replicas.store.get(chunk).version > before for server in (0, 2)] == [True, False]

@@ -101,7 +101,9 @@ class BlockReplicas:
         commits: GroupCommit,
         on_damage: Callable[[int], object],
         cancellation: ReadCancellation,
+        is_registered: Callable[[], bool],
     ) -> None:
+        self._is_registered = is_registered
         self._endpoint = endpoint
         endpoint.is_progressing = self._is_progressing
         self._owner = endpoint.owner
@@ -165,6 +167,10 @@ class BlockReplicas:
     def _take_version(self, call: IncomingCall, disk: Disk) -> None:
         order: OpenReplica = call.message
         if not self._settle(disk) or self._is_late(call):
+            return
+        if not self._is_registered():
+            # The report in flight has the old version. However late it arrives, the master would copy over this replica.
+            call.reply(Failed("the server is registering just now"))
             return
         if order.make:
             try:

@@ -174,6 +174,7 @@ class ChunkServer:
             commits=self._commits,
             on_damage=self._on_damage_found,
             cancellation=cancellation,
+            is_registered=lambda: bool(self._registration.known_to),
         )
         self._cloning = Cloning(
             endpoint, replicas, config, self._address_of, self._fence, self._blocks, self._report_created

@@ -18,7 +18,13 @@ from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.log_records import Record, RequestRejected
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.trace import describe_clone, describe_drops, describe_report, list_new_chunks
+from feitian_sim.pangu.master.trace import (
+    describe_clone,
+    describe_drops,
+    describe_report,
+    list_current_drops,
+    list_new_chunks,
+)
 from feitian_sim.pangu.messages.master import CloneChunk, DropReplicas, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.messages.stripes import RebuildPiece
 from feitian_sim.runtime.call_order import CallOrder
@@ -110,7 +116,8 @@ class LeaderTerm:
                     self._wake_at(effect.time_ns)
                 case Reply():
                     if self._is_traced and isinstance(effect.message, HoldingsRead):
-                        self._emit_drops(self._calls[effect.ticket].message.server, effect.message.drop.tolist(), cause)
+                        chunks = list_current_drops(self.core.context, effect.message)
+                        self._emit_drops(self._calls[effect.ticket].message.server, chunks, cause)
                     self._log.call_when_durable(partial(self._reply, effect))
                 case Send():
                     order = effect.message

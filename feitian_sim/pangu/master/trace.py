@@ -37,7 +37,7 @@ from feitian_sim.pangu.master.log_records import (
     WriterSet,
 )
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.messages.master import BadReplica, CloneChunk, Holdings, ReplicasGone
+from feitian_sim.pangu.messages.master import BadReplica, CloneChunk, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.messages.stripes import NONE, EncodeStripe, RebuildPiece, StripeAllocated
 from feitian_sim.pangu.redundancy import mask_of
 
@@ -167,6 +167,16 @@ def _find_more_urgent(context: MasterContext, command: CloneChunk, copies: int, 
         if context.policy.satisfied(context.view, (*holders, target)):
             return chunk
     return -1
+
+
+def list_current_drops(context: MasterContext, answer: HoldingsRead) -> list[int]:
+    """Return the chunks of which the answer to a report can drop a replica of the logged version.
+
+    For the others it names an older version, so a server that has caught up since its report keeps the replica.
+    """
+    table = context.state.chunks
+    drops = zip(answer.drop.tolist(), answer.versions.tolist(), strict=True)
+    return [chunk for chunk, version in drops if table.knows(chunk) and version >= table.get_version(chunk)]
 
 
 def describe_drops(
