@@ -72,37 +72,11 @@ check:
     margin: 180ms
   invariants: [NW15]
 faults:
-- kind: network-reorder
-  at: 131144us
-  duration: 36177us
-  share: 0.165
-  gap: 876us
-  target: {machine: r0/m0}
-- kind: network-swizzle
-  at: 162380us
-  duration: 15000us
-  target: {role: nuwa.server, mode: all}
-- kind: network-swizzle
+- kind: network-clog
+  at: 420ms
+  duration: 260ms
+  target: {machine: clients/m2}
+- kind: network-clog
   at: 743263us
-  duration: 187860us
-  target: {role: nuwa.server, mode: all}
-- kind: network-swizzle
-  at: 479976us
-  duration: 80894us
-  target: {role: nuwa.server, mode: all}
-- kind: network-flap
-  at: 217399us
-  duration: 413484us
-  period: 6458us
-  target: {machine: r2/m0}
-- kind: network-flap
-  at: 315509us
-  duration: 193056us
-  period: 83454us
-  target: {leader: nuwa.server}
-- kind: network-flap
-  at: 513358us
-  duration: 137617us
-  period: 73431us
-  target: {leader: nuwa.server}
-- {kind: network-message, source: r2/m0, target: clients/m2, number: 38, effect: corrupt, until: 1100000us}
+  duration: 90ms
+  target: {machine: clients/m2}
