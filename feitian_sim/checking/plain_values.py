@@ -6,7 +6,7 @@ from collections.abc import Hashable, Mapping, Set
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from reprlib import Repr
-from typing import Any
+from typing import Any, cast
 
 from feitian_sim.kernel.errors import PluginError
 
@@ -23,8 +23,9 @@ def freeze(value: Any) -> Hashable:
 
     Raises PluginError for an object whose content cannot be read.
     """
-    if type(value) in _ATOMS or isinstance(value, Enum | type):
-        frozen: Hashable = value
+    kind: Any = type(value)
+    if kind in _ATOMS or isinstance(value, Enum | type):
+        frozen: Any = value
     elif isinstance(value, tuple | list | deque):
         frozen = tuple(map(freeze, value))
     elif isinstance(value, Set):
@@ -37,7 +38,7 @@ def freeze(value: Any) -> Hashable:
         frozen = type(value), *(freeze(getattr(value, field.name)) for field in fields(value) if field.compare)
     elif hasattr(value, "tolist"):
         frozen = freeze(value.tolist())
-    elif type(value).__hash__ not in (None, object.__hash__):
+    elif kind.__hash__ not in (None, object.__hash__):
         frozen = value
     elif hasattr(value, "__dict__") and not callable(value):
         frozen = type(value), freeze(vars(value))
@@ -45,20 +46,21 @@ def freeze(value: Any) -> Hashable:
         raise PluginError(
             f"{format_value(value)} cannot be compared by its content: use numbers, strings, containers or data classes"
         )
-    return frozen
+    return cast(Hashable, frozen)
 
 
 class _Formatter(Repr):
     """Sorts sets, cuts long values short, and leaves out memory addresses."""
 
     def repr_instance(self, x: Any, level: int) -> str:
+        kind: Any = type(x)
         if is_dataclass(x) and not isinstance(x, type):
             content = {field.name: getattr(x, field.name) for field in fields(x) if field.repr}
         elif isinstance(x, tuple) and hasattr(x, "_asdict"):
             content = x._asdict()
         elif hasattr(x, "tolist"):
             return self.repr1(x.tolist(), level)
-        elif type(x).__repr__ is object.__repr__:
+        elif kind.__repr__ is object.__repr__:
             content = getattr(x, "__dict__", {})
         else:
             return re.sub(r" at 0x[0-9a-f]+", "", " ".join(repr(x).split()))

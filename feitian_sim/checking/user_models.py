@@ -48,9 +48,9 @@ class UserModel(Deterministic):
         self.name = type(self._model).__name__
         if not callable(getattr(self._model, "step", None)):
             raise PluginError(f"{owner}.model, {format_value(declared)}, has no method step: {_SHAPE}")
-        if not hasattr(self._model, "initial") or callable(self._model.initial):
+        if callable(initial := getattr(self._model, "initial", object)):
             raise PluginError(f"{place_of(self._model, 'step')}: {self.name} has no initial state: {_SHAPE}")
-        self._initial = Held.of(self._model.initial)
+        self._initial = Held.of(initial)
         self._attributes = self._format_attributes()
         #: Whether it is ``Register``, perhaps with another initial value.
         self.is_register = getattr(type(self._model), "step", None) is Register.step

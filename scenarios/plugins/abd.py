@@ -54,7 +54,7 @@ class Registers(CustomLoad):
     writes_back: bool = True
 
     def setup(self, context):
-        """Start a replica on each machine, and a client beside it."""
+        """Start a replica on each machine, and as many clients."""
         machines = context.datacenter.machines
         self._replicas = [context.start_server(Replica, machine, "plugin.replica") for machine in machines]
         self._clients = [context.create_client(self.name, number) for number in range(len(machines))]

@@ -145,6 +145,14 @@ def test_a_message_that_is_lost_or_late_is_marked(scenario: Path, fault: dict[st
     assert ("-x" in after) == ("-x" in expected)
 
 
+def test_a_late_call_from_before_the_window_is_drawn(scenario: Path):
+    pause = {"kind": "process-pause", "at": "450ms", "duration": "300ms", "target": {"role": "plugin.counter"}}
+    results = feitian_sim.run(scenario, overrides={"faults": [pause]}, figures=False)
+    assert re.search(
+        r": -\d+\.\d ms: .*arrives at \+10\.0 ms", feitian_sim.export_sequence(results, start="740ms", trust=True).text
+    )
+
+
 def test_a_call_that_the_server_drops_is_marked(scenario: Path):
     shedding = "    drop_expired = True\n\n    def start(self):\n        yield self.compute('100ms')\n"
     scenario.with_name("counter.py").write_text(_PLUGIN.replace("    def start(self):\n", shedding))

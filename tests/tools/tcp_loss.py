@@ -42,7 +42,8 @@ def create_host(address: str) -> tuple[int, socket.socket]:
 
 
 def relay(first: int, second: int) -> None:
-    random, on_wire = Random(1), deque()
+    random = Random(1)
+    on_wire: deque[tuple[float, int, bytes]] = deque()
     while True:
         wait_s = max(0, on_wire[0][0] - time.monotonic()) if on_wire else None
         for device in select.select([first, second], [], [], wait_s)[0]:

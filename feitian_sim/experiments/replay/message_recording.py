@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from feitian_sim.experiments.replay.message_text import format_message
+from feitian_sim.kernel import MILLISECOND
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.names import NAME_PART_PATTERN, strip_incarnation
 from feitian_sim.kuafu.address import TcpAddress
@@ -26,6 +27,8 @@ from feitian_sim.kuafu.facts import (
 
 #: The most messages that a sequence diagram shows.
 MAX_MESSAGES = 200
+#: A message that takes at least this long is late: its label has the time of its arrival.
+LATE_NS = MILLISECOND
 #: The role of every process that is no server, such as the client of a load.
 CLIENT_ROLE = "client"
 _ADDRESS = re.compile(rf"tcp://{NAME_PART_PATTERN}/{NAME_PART_PATTERN}:\d+")
@@ -89,7 +92,8 @@ def _is_deadline(error: CallError | None) -> bool:
 class MessageRecording:
     """Records the messages that are sent from ``from_ns`` to ``to_ns``, both included, and all their later arrivals.
 
-    Of each pair of addresses it keeps one message more than a diagram can show, and only counts the others.
+    It also records earlier calls and one-way messages that arrive late, within that time. Of each pair of addresses it
+    keeps one message more than a diagram can show, and only counts the others.
     """
 
     def __init__(self, from_ns: int, to_ns: int) -> None:
@@ -104,6 +108,8 @@ class MessageRecording:
         #: By time, the position at which the first fault of that instant started or ended.
         self.fault_positions: dict[int, int] = {}
         self._by_envelope: dict[object, Message] = {}
+        # By envelope: what was sent before the window and has not arrived, with its time.
+        self._earlier: dict[object, tuple[int, MessageSent]] = {}
         # Of users' servers, by address: how to query the leadership, and the last answer.
         self._leadership_queries: dict[str, Callable[[], bool]] = {}
         self._was_leader: dict[str, bool] = {}
@@ -182,11 +188,15 @@ class MessageRecording:
     def _add_message(self, time_ns: int, fact: MessageSent) -> None:
         if fact.number and time_ns <= self.to_ns:
             self._open_calls[fact.number] = fact
-        if not self._count(time_ns, fact.sender, fact.receiver):
-            return
+        if time_ns < self.from_ns:
+            self._earlier[fact.envelope] = time_ns, fact
+        elif self._count(time_ns, fact.sender, fact.receiver):
+            self._keep_message(time_ns, fact)
+
+    def _keep_message(self, sent_ns: int, fact: MessageSent) -> None:
         message = Message(
             position=self._position,
-            sent_ns=time_ns,
+            sent_ns=sent_ns,
             sender=fact.sender,
             receiver=fact.receiver,
             kind="call" if fact.number else "one-way",
@@ -197,6 +207,10 @@ class MessageRecording:
         self._by_envelope[fact.envelope] = message
 
     def _add_arrival(self, time_ns: int, fact: MessageArrived) -> None:
+        if (earlier := self._earlier.pop(fact.envelope, None)) is not None:
+            sent_ns, sent = earlier
+            if time_ns - sent_ns >= LATE_NS and self._count(time_ns, sent.sender, sent.receiver):
+                self._keep_message(sent_ns, sent)
         if (message := self._by_envelope.get(fact.envelope)) is not None:
             message.arrivals_ns.append(time_ns)
 

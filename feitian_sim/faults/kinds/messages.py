@@ -63,7 +63,9 @@ class NetworkLoss(MessageFault):
     traits = FaultTraits(data_effect=DataEffect.NONE)
     kind: Literal["network-loss"]
     target: Target = Field(description=LINKS)
-    loss: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of messages lost.")
+    loss: Annotated[Ratio, Gt(0), DRAWN] = Field(
+        description="Share of messages lost on each link. A message between two targeted machines passes two."
+    )
     burst: float = Field(
         default=1.0,
         ge=1,

@@ -150,7 +150,7 @@ class LeaderTerm:
         if isinstance(message, Submit | Stop | ChangeMachines):
             del self._calls[ticket]
             self._requests.serve(call, partial(self._execute, ticket, arrived_ns))
-        elif isinstance(message, Hello | Register) and not self._registrations.admit(call, type(message)):
+        elif isinstance(message, Hello | Register) and not self._registrations.admit(call, type(message).__name__):
             del self._calls[ticket]
         else:
             self._execute(ticket, arrived_ns, call)

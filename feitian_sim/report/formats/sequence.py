@@ -18,7 +18,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from feitian_sim.experiments.answer.triggers import list_fault_windows, list_triggers
-from feitian_sim.experiments.replay.message_recording import CLIENT_ROLE, MAX_MESSAGES, Message, MessageRecording, Process
+from feitian_sim.experiments.replay.message_recording import (
+    CLIENT_ROLE,
+    LATE_NS,
+    MAX_MESSAGES,
+    Message,
+    MessageRecording,
+    Process,
+)
 from feitian_sim.experiments.replay.repetition import Repetition, repeat_run
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError
@@ -31,8 +38,6 @@ from feitian_sim.report.data.stored_run import StoredRun
 _SPECIAL = re.compile(r"[^\w ,.:()\[\]=/+'…-]|:(?![ \d])")
 _ARROWS = {"call": "->>", "reply": "-->>", "one-way": "-)"}
 _LOST_ARROWS = {"call": "-x", "reply": "--x", "one-way": "-x"}
-#: A label has the time of arrival if the message took at least this long.
-_LATE_NS = MILLISECOND
 #: Characters in a line of a note.
 _NOTE_WIDTH = 48
 #: Mermaid's default ``maxTextSize``, in UTF-16 code units. It draws no longer text, and a diagram cannot raise it.
@@ -317,7 +322,7 @@ def _format_label(message: Message, recording: MessageRecording, text_width: int
         text = text[: text_width - 1] + "…"
     parts = [f"{_format_offset(message.sent_ns, from_ns)}: {text}"]
     arrivals_ns = message.arrivals_ns
-    if len(arrivals_ns) > 1 or (arrivals_ns and arrivals_ns[0] - message.sent_ns >= _LATE_NS):
+    if len(arrivals_ns) > 1 or (arrivals_ns and arrivals_ns[0] - message.sent_ns >= LATE_NS):
         parts.append("arrives at " + " and ".join(_format_offset(time_ns, from_ns) for time_ns in arrivals_ns))
     if message.is_lost:
         parts.append("lost")

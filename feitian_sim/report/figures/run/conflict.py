@@ -1,6 +1,7 @@
 """Figure ``conflict``: the operations that show that a history is not linearizable, in a row for each client."""
 
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 from matplotlib.patches import Patch
@@ -18,7 +19,7 @@ _LEFT_IN, _BOTTOM_IN = 0.75, 0.75
 #: A generous width of a character of a label.
 _CHARACTER_IN = 0.6 * LABEL_POINTS / 72
 _MAX_CLIENT_CHARACTERS = 12
-_STYLES = {
+_STYLES: dict[str, dict[str, Any]] = {
     "returned": {"facecolor": BLUE, "edgecolor": BLUE},
     "outcome unknown": {"facecolor": "white", "edgecolor": BLUE, "hatch": "//////"},
     "impossible": {"facecolor": VERMILLION, "edgecolor": "black"},
