@@ -75,7 +75,7 @@ def find_parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Part
     if emitter and party == "emitter":
         return emitter
     text = ",".join(value for value in type(fact).values(fact) if isinstance(value, str))
-    named = find_names(text, {daemon.machine.name for daemon in daemons})
+    named = find_names(text, frozenset(daemon.machine.name for daemon in daemons))
     others = [Party(name) for name in named if all(name != found.machine for found in emitter)]
     # What no process emitted, such as a fact of the hardware, belongs to the first machine that it names.
     return others[:1] if party == "emitter" else others

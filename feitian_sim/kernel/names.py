@@ -2,7 +2,8 @@
 
 import re
 import unicodedata
-from collections.abc import Container, Iterable
+from collections.abc import Iterable
+from functools import lru_cache
 
 #: Characters with a meaning around names: in paths (``r0/m1``), patterns (``r[01]/*``), lists (``r0, r1 | "Rack 2"``),
 #: processes (``pangu.master@r0/m1``), addresses (``tcp://r0/m1:80``) and messages (``r0/m1>r0/m2``).
@@ -15,8 +16,8 @@ _NEEDS_QUOTES = re.compile(r'[\s"]')
 _LIST_ENTRY = re.compile(r'"((?:[^"]|"")+)"|(\S+)')
 #: The part of a name before or after the slash.
 NAME_PART_PATTERN = f"[^{re.escape(RESERVED_CHARACTERS)}]+"
-#: At the start of each word that does not continue a path, the longest text that could be a rack or a machine.
-_CANDIDATE = re.compile(rf"(?:(?<![\w/.#-])|(?<=//))(?=\w)(?=({NAME_PART_PATTERN}(?:/{NAME_PART_PATTERN})?))")
+#: The start of a word that does not continue a path.
+_WORD_START = re.compile(r"(?:(?<![\w/.#-])|(?<=//))(?=\w)")
 _WORD_END = re.compile(r"(?![\w-]|\.\w)")
 
 
@@ -59,18 +60,23 @@ def strip_incarnation(process: str) -> str:
     return re.sub(r"#\d+$", "", process)
 
 
-def find_names(text: str, known: Container[str]) -> list[str]:
+@lru_cache(maxsize=4)
+def _list_lengths(names: frozenset[str]) -> list[int]:
+    return sorted(set(map(len, names)), reverse=True)
+
+
+def find_names(text: str, known: frozenset[str]) -> list[str]:
     """Return the ``known`` zones, racks and machines that any text mentions, in order, each once.
 
     They may stand alone, or in a process (``role@r0/m1``), a part (``r0/m1/d0``) or an address (``tcp://r0/m1:80``). Of
     names that overlap, the first and longest counts.
     """
     found: dict[str, None] = {}
-    position = 0
-    for candidate in _CANDIDATE.finditer(text):
-        if candidate.start() >= position:
-            prefixes = [candidate[1][: end.start()] for end in _WORD_END.finditer(candidate[1])]
-            if name := next((prefix for prefix in reversed(prefixes) if prefix in known), ""):
+    lengths, position = _list_lengths(known), 0
+    for word in _WORD_START.finditer(text):
+        if (start := word.start()) >= position:
+            prefixes = (text[start : start + length] for length in lengths if _WORD_END.match(text, start + length))
+            if name := next((prefix for prefix in prefixes if prefix in known), ""):
                 found[name] = None
-                position = candidate.start() + len(name)
+                position = start + len(name)
     return list(found)

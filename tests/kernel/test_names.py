@@ -50,4 +50,16 @@ def test_only_names_with_spaces_are_quoted():
     ],
 )
 def test_a_text_mentions_whole_names_only(text, found):
-    assert find_names(text, {"rack-4/node-08.hz", "Row A", "Row A/m 1", "A", "A/m", "1"}) == found
+    assert find_names(text, frozenset({"rack-4/node-08.hz", "Row A", "Row A/m 1", "A", "A/m", "1"})) == found
+
+
+def test_a_long_text_costs_one_lookup_for_each_word_and_length_of_names():
+    lookups = []
+
+    class Known(frozenset):
+        def __contains__(self, name):
+            lookups.append(name)
+            return super().__contains__(name)
+
+    assert find_names("12345 " * 200 + "r0/m1", Known({"r0/m1"})) == ["r0/m1"]
+    assert len(lookups) == 201

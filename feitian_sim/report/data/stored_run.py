@@ -161,10 +161,14 @@ class StoredRun:
         }
         return self.racks | zones | {name: [index] for name, index in self.machines.items()}
 
+    @cached_property
+    def _places(self) -> frozenset[str]:
+        return frozenset(self._machines_by_place)
+
     def list_named_machines(self, text: str) -> list[int]:
         """Return the indices of the machines named in ``text``, directly or via a component, address, rack or zone."""
         places = self._machines_by_place
-        return list(dict.fromkeys(index for name in find_names(text, places) for index in places[name]))
+        return list(dict.fromkeys(index for name in find_names(text, self._places) for index in places[name]))
 
 
 def is_routine(run: StoredRun, kind: str) -> bool:
