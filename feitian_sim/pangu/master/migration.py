@@ -346,8 +346,9 @@ class Migration:
 
     def _end_round(self, drain: Drain, now_ns: int) -> list[Effect]:
         """End a drain's pass over its replicas: the drain is done, is blocked, or starts another pass."""
-        if any(running.move.source == drain.server for running in self.moves.list_running()):
-            # The ends of these moves wake the drain; the time covers the case that none ends.
+        is_moving = any(drain.server in (each.move.source, each.move.target) for each in self.moves.list_running())
+        if is_moving or self._context.repair.slots.list_incoming(drain.server):
+            # The ends of these copies wake the drain; the time covers the case that none ends.
             drain.next_ns = now_ns + self._context.config.drain.retry_after
             return []
         if self._drains.is_empty(drain) and self._may_go(drain.server):

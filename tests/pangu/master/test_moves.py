@@ -453,3 +453,15 @@ def test_p6_none_changes_no_digest():
         return harness.sim.facts.digest()
 
     assert digest() == digest(rebalance="none") == digest(rebalance={"kind": "none", "interval": "1s"})
+
+
+def test_p6_a_drain_waits_for_the_copies_that_are_on_their_way_to_its_server():
+    new = "r0/m3"
+    harness = CellHarness(per_rack=4, disk=SMALL, absent=[new], dataset={"bytes": "2GB", "file_size": "256MiB"})
+    harness.order(1, [new], "add")
+    harness.order(10, [f"r{rack}/m{machine}" for rack in range(2) for machine in range(3)], "drain")
+    harness.order(10.1, [new], "decommission")
+    harness.run(120)
+    arrivals_s = [row["time_s"] for row in harness.table("pangu.move") if row["target"] == new]
+    (gone_s,) = (row["time_s"] for row in harness.table("pangu.drained") if row["server"] == new)
+    assert max(arrivals_s) < gone_s
