@@ -77,6 +77,7 @@ NOT_REACHED = {
     "services.ots.storage_config:StorageConfig": "file merge_rate stall_files",
     "shennong.rules.comparison:ComparisonRule": "signed",
     "workloads.history_config:HistoryLoad": "until_answered",
+    "kuafu.config:KuafuConfig": "quantum",
     "workloads.nuwa.config:NuwaLoad": "outstanding",
     "workloads.rpc.config:Discovery": "grace_period",
     "workloads.rpc.config:RpcLoad": "fanout",

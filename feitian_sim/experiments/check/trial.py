@@ -237,14 +237,14 @@ class TrialGenerator:
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(create_stream("delays"), self.targets, until_ns))
         alone: list[dict[str, Any]] = []
-        if "delay" in PROFILES[self.profile].on:
+        splits = list(self._draw_quorum_splits(create_stream("quorums"))) if self.profile != "none" else []
+        # A split needs both of its sides to work.
+        if "delay" in PROFILES[self.profile].on and not splits:
             occurrences = self.trigger_kinds.occurrences if triggers and self.profile in TRIGGERED_PROFILES else ()
             sampler = FaultSampler(create_stream("long delays"), self.targets, until_ns)
             faults += (long_delays := draw_long_delays(sampler, until_ns, occurrences))
             alone = long_delays if self.profile == "swarm" and sampler.chance(_LONG_DELAYS_ALONE) else []
-        if self.profile != "none":
-            faults += self._draw_quorum_splits(create_stream("quorums"))
-        faults = alone or faults
+        faults = alone or faults + splits
         if self.check.keep_faults:
             faults += map(_convert_to_plain, self.loaded.data.get("faults", ()))
         if alone:
