@@ -89,7 +89,7 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     results = feitian_sim.compare(scenario, runs=1, output=tmp_path)
     during = results.values("load.readers.repair_requests_per_s")
     overall = results.values("pangu.read_bytes_per_s")
-    assert during["20, r5"] / during["1, r5"] < 0.95 * overall["20, r5"] / overall["1, r5"]
+    assert during["20, r4"] / during["1, r4"] < 0.95 * overall["20, r4"] / overall["1, r4"]
     times_s = results.overview.loc[("R5", TIME)]
     assert times_s["20"] == results.values(TIME)["20, r5"]
     first, second = results.plot("recovery-by-condition").axes
