@@ -358,7 +358,7 @@ class JobServer(AppMasterServer):
         A FuxiMaster that is cut off lists only its own side of the partition, while the predecessor works on the other.
         """
         assert self.core is not None, "a JobMaster lists its workers only after its start"
-        if states := [state for state in reply.workers if self.core.pool.can_adopt(state.worker)]:
+        if states := [state for state in reply.workers if self.core.pool.can_adopt(state.unit - 1, state.worker)]:
             for state in states:
                 self.link.record_adoption(state.unit, machine)
             self.update_core("adopt_late", self._get_place(machine), states, reply.kept)

@@ -283,8 +283,13 @@ class WorkerPool:
         """Return whether worker ``number`` was started by this JobMaster rather than by a predecessor."""
         return number >= self._attempt * WORKERS_PER_ATTEMPT
 
-    def can_adopt(self, number: int) -> bool:
-        """Return whether a predecessor started worker ``number``, and this JobMaster has never had it."""
+    def can_adopt(self, task: int, number: int) -> bool:
+        """Return whether a predecessor started worker ``number``, and this JobMaster has never had it.
+
+        A gang that lacked a worker has been stopped, so that worker cannot join it any more.
+        """
+        if self._tasks[task].plan.is_gang:
+            return False
         return not (self.is_own_worker(number) or number in self.workers or number in self._dismissed)
 
     # Gangs
