@@ -122,11 +122,12 @@ class _Inlet:
                 through_ns, turn_ns = free_ns + message.take_ns, taken_ns + message.take_ns // self.threads
                 through_ns = taken_ns = turn_ns if turn_ns > through_ns else through_ns
                 if message.take_ns > SLOW_THREAD_NS:
-                    self._note_late(message, now_ns)
+                    self.note_late(message, now_ns)
             message.through_ns = through_ns + message.tail_ns
         self._free_ns, self._taken_ns = free_ns, taken_ns
 
-    def _note_late(self, message: _Message, now_ns: int) -> None:
+    def note_late(self, message: _Message, now_ns: int) -> None:
+        """Record a message that waits for a slow thread, so that it can be rescheduled if the thread gets faster."""
         if self.late is None:
             self.late = deque()
         while self.late and self.late[0].through_ns <= now_ns:
@@ -242,7 +243,11 @@ class Messenger:
         pair = self._pairs[source].get(target) or self._add_pair(source, target)
         if source is target:
             message = _Message(pair, 0, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
-            self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
+            delay_ns = lead_ns + self._latency.local + take_ns + tail_ns
+            if take_ns > SLOW_THREAD_NS:
+                message.through_ns = self._sim.now + delay_ns
+                pair.inlet.note_late(message, self._sim.now)
+            self._sim.call_later(delay_ns, self._hand_over, message)
             return None
         outcome = None if self.injector is None else self.injector.choose_fault(source, target, self._choose_path(pair))
         if outcome is not None or not (pair.is_healthy if pair.checked == self._network.changes else self._check(pair)):
@@ -422,8 +427,12 @@ class Messenger:
             ]
             waiting += [(there_ns - gain_ns, sent_message) for there_ns, sent_message in sent]
         for there_ns, old in waiting:
-            if old.deliver is not _skip_delivery:
-                new = old.retime(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
+            if old.deliver is _skip_delivery:
+                continue
+            new = old.retime(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
+            if old.pair.source is old.pair.target:
+                self._sim.call_later(new.take_ns + new.tail_ns, self._hand_over, new)
+            else:
                 self._post(max(there_ns, now_ns), self._choose_path(old.pair), new)
         outlet = self._outlets[station.index]
         outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
