@@ -215,3 +215,17 @@ def test_a_datagram_opens_no_connection_and_is_not_repeated():
     harness.run(10)
     assert harness.record_contact(Note) == [0, 3]
     assert not harness.kuafu.open_connections.maximum
+
+
+@pytest.mark.parametrize("clog_ms", [200, 600])
+@pytest.mark.parametrize(
+    "slowdown", [{"kind": "network-bandwidth", "factor": 1e-7}, {"kind": "machine-slow", "factor": 1e6}], ids=str
+)
+def test_a_message_that_a_clog_has_held_catches_up_when_a_slowdown_ends(slowdown, clog_ms):
+    """At the slow rate it would need seconds, and all later messages would wait for it."""
+    clog = {"kind": "network-clog", "at": "100ms", "duration": f"{clog_ms}ms", "target": NIC}
+    harness = MessageHarness({**slowdown, "target": NIC, **DURING}, clog)
+    for number, time_ms in enumerate((0, 200, 250, 800)):
+        harness.sim.call_later(time_ms * MILLISECOND, harness.notify, number)
+    harness.run(0.81)
+    assert harness.record_contact(Note) == [0, 1, 2, 3]

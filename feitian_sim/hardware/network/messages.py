@@ -194,8 +194,8 @@ class Messenger:
         self._next_number = 0
         #: Messages sent so far.
         self.sent_count = 0
-        # Messages held before clogged links: when each would have arrived, the message and its path.
-        self._held: list[tuple[int, _Message, tuple[int, ...]]] = []
+        # Messages held before clogged links: when each would arrive, the message, its path, and when it would leave.
+        self._held: list[tuple[int, _Message, tuple[int, ...], int]] = []
         # Messages over a slow NIC that may not be through yet: when each has left and arrives, the message and its path.
         self._slowed: deque[tuple[int, int, _Message, tuple[int, ...]]] = deque()
         #: The fault injector for single messages, in a run whose scenario has such faults.
@@ -342,7 +342,7 @@ class Messenger:
         """
         links = self._network.links
         if links.is_clogged(path):
-            self._held.append((there_ns, message, path))
+            self._held.append((there_ns, message, path, out_ns))
             return
         if links.is_slow(path[0]) or links.is_slow(path[-1]):
             slowed = self._slowed
@@ -366,8 +366,8 @@ class Messenger:
     def release(self) -> None:
         """Deliver the held messages whose path is no longer clogged, in the order in which they were sent."""
         held, self._held = self._held, []
-        for there_ns, message, path in held:
-            self._post(max(there_ns, self._sim.now), path, message)
+        for there_ns, message, path, out_ns in held:
+            self._post(max(there_ns, self._sim.now), path, message, out_ns)
 
     def flush_counters(self) -> None:
         """Add the messages delivered since the last call to the network's counters."""
@@ -391,6 +391,13 @@ class Messenger:
         """After ``link`` became faster, scale the remaining delay of the messages queued on it by ``ratio``."""
         now_ns = self._sim.now
         slowed, self._slowed = self._slowed, deque()
+        held, self._held = self._held, []
+        for entry in held:
+            there_ns, old, path, out_ns = entry
+            if path[-1] == link or (path[0] == link and out_ns > now_ns):
+                slowed.append((out_ns, there_ns, old, path))
+            else:
+                self._held.append(entry)
         for out_ns, there_ns, old, path in slowed:
             pair = old.pair
             if _UNSERVED < old.through_ns <= now_ns:
@@ -421,6 +428,13 @@ class Messenger:
         waiting = [(now_ns, late_message) for late_message in late if late_message.through_ns > now_ns]
         waiting += [(there_ns, incoming) for there_ns, _, incoming in sorted(inlet.coming)]
         inlet.clear(now_ns)
+        held, self._held = self._held, []
+        for entry in held:
+            there_ns, old, _, _ = entry
+            if station is old.pair.source or station is old.pair.target:
+                waiting.append((there_ns - gain_ns * (station is old.pair.source), old))
+            else:
+                self._held.append(entry)
         for other in self._inlets.values() if gain_ns else ():
             sent = [
                 (there_ns, outgoing) for there_ns, _, outgoing in sorted(other.coming) if outgoing.pair.source is station
