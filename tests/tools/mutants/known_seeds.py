@@ -12,7 +12,7 @@ from tests.tools.mutants.mutant import Hunted, Mutant, hunted
 #: entry that has gone out of date costs time and nothing else.
 KNOWN_SEEDS = {
     "NW-03": 5, "NW-13": 1, "NW-15": 15, "NW-17": 2, "NW-18": 5, "NW-19": 1, "NW-27": 5, "OWN-09": 3, "OWN-12": 34,
-    "OWN-13": 3, "OWN-14": 33, "OWN-15": 3, "OWN-16": 41, "OWN-62": 6, "OWN-66": 3, "OWN-67": 3, "OWN-68": 2,
+    "OWN-13": 3, "OWN-14": 33, "OWN-15": 3, "OWN-16": 41, "OWN-66": 3, "OWN-67": 3, "OWN-68": 2,
     "OWN-69": 3, "ZG-03": 2, "OWN-30": 1, "OWN-81": 8, "OWN-86": 3, "OWN-87": 32, "OWN-89": 1, "OWN-91": 2,
     "OWN-120": 1, "OWN-121": 1, "OWN-125": 1, "FX-01": 1, "FX-10": 7, "FX-14": 12, "OWN-138": 1, "OWN-142": 1,
     "EC-40": 15, "OWN-28": 1, "OWN-36": 1, "OWN-92": 1, "OWN-143": 32, "OWN-224": 8, "OWN-227": 4, "OWN-213": 16,
@@ -38,8 +38,8 @@ KNOWN_SEEDS = {
     "OWN-357": 12, "EC-08": 9, "OWN-204": 14, "OWN-354": 15, "OWN-359": 17, "OWN-225": 19, "RD-10": 13, "AC-04": 9,
     "OWN-161": 16, "PB-22": 18, "OWN-233": 13, "PG-01": 32, "OWN-164": 32, "NW-25": 13, "OWN-82": 109, "OWN-571": 96,
     "PB-15": 9, "RD-23": 1, "RD-24": 2,
-    "OWN-264": 60, "NW-40": 61, "CL-01": 65, "OWN-570": 74, "PB-17": 79, "OWN-23": 81, "PB-04": 145, "NW-08": 245,
-    "NW-06": 518, "OWN-303": 13,
+    "OWN-264": 60, "NW-40": 61, "CL-01": 65, "OWN-570": 74, "PB-17": 79, "OWN-23": 12, "NW-21": 6, "PB-04": 60, "NW-08": 38,
+    "NW-06": 77, "OWN-303": 13,
 }  # fmt: skip
 #: By check, profile and seed: the settings with which that seed found its bugs. They keep a known trial the same when
 #: the checks draw further options. A seed without an entry has the settings that it draws.

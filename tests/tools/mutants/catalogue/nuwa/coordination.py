@@ -347,8 +347,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "etcd #15220",
         ("NW10a",),
         _answers_overtake_notices,
-        _WATCHES,
-        "network",
+        "scenarios/check/notices.yaml",
+        "none",
     ),
     _m(
         "NW-23",
