@@ -38,7 +38,7 @@ KNOWN_SEEDS = {
     "OWN-357": 12, "EC-08": 9, "OWN-204": 14, "OWN-354": 15, "OWN-359": 17, "OWN-225": 19, "RD-10": 13, "AC-04": 9,
     "OWN-161": 16, "PB-22": 18, "OWN-233": 13, "PG-01": 32, "OWN-164": 32, "NW-25": 13, "OWN-82": 109, "OWN-571": 96,
     "PB-15": 9, "RD-23": 1, "RD-24": 2,
-    "OWN-264": 60, "NW-40": 61, "CL-01": 65, "OWN-570": 74, "PB-17": 79, "OWN-23": 12, "NW-21": 6, "PB-04": 60, "NW-08": 38,
+    "OWN-264": 60, "NW-40": 222, "CL-01": 65, "OWN-570": 74, "PB-17": 79, "OWN-23": 12, "NW-21": 6, "PB-04": 60, "NW-08": 38,
     "NW-06": 77, "OWN-303": 13,
 }  # fmt: skip
 #: By check, profile and seed: the settings with which that seed found its bugs. They keep a known trial the same when
