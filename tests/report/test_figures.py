@@ -169,7 +169,7 @@ def test_a_figure_without_data_says_why(quiet_run: Path) -> None:
 
 
 def test_an_unknown_figure_is_rejected_with_the_names(one_run: Path) -> None:
-    with pytest.raises(ScenarioError, match="figures: recovery, throughput"):
+    with pytest.raises(ScenarioError, match="figures: recovery, conflict, throughput"):
         Plots(one_run).draw("pie")
 
 
