@@ -88,7 +88,7 @@ def test_a_description_is_shown_as_it_is_written() -> None:
 
 def test_the_api_page_has_every_top_level_name() -> None:
     page = (REPOSITORY / "docs/_generate/python-api.md.in").read_text(encoding="utf-8")
-    names = re.findall(r"^::: feitian_sim\.(\w+)$", page, re.MULTILINE)
+    names = re.findall(r"^::: feitian_sim\.(\w+)(?: .*)?$", page, re.MULTILINE)
     assert sorted(names) == sorted([*feitian_sim.__all__, "testing"])
     assert re.findall(r"^::: feitian_sim\.testing\.(check_\w+)$", page, re.MULTILINE) == testing.__all__
 
