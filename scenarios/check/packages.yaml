@@ -5,8 +5,8 @@ description: >-
   For `feitian check`: jobs whose workers need one of two packages of six pieces on nine machines of two disks each, which
   share them peer to peer; disks are lost with their contents.
 seed: 1
-duration: 16s
-sample_every: 16s
+duration: 14s
+sample_every: 14s
 
 cluster:
   racks: 3
@@ -84,8 +84,7 @@ check:
   seeds: 25
   profile: swarm
   faults_until: 4500ms
-  # A seed may draw a master_share that admits one job at a time: 12 jobs of 0.45 s, and up to 6 fetches of 0.85 s.
-  converge: 11s
+  converge: 9s  # a seed may draw a master_share that admits one job at a time: 12 jobs of 0.7 s
   budget: {servers_down: 0, disks_lost: 1, replicas: 3}
 
 expected_warnings:
