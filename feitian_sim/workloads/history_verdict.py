@@ -90,14 +90,14 @@ def _describe_undecided(records: Sequence[Record], stuck: Record) -> str:
     steps = sorted(
         step for record in records if record.outcome == "ok" for step in ((record.called, 1), (record.ended, -1))
     )
-    concurrent = most_concurrent = 0
+    concurrent = max_concurrent = 0
     for _, change in steps:
         concurrent += change
-        most_concurrent = max(most_concurrent, concurrent)
+        max_concurrent = max(max_concurrent, concurrent)
     return (
         f"the search for an order of {pluralize(len(records), 'operation')}{_format_key(records[0])} ran out of steps, "
         f"so they may or may not be linearizable. It found none that explains {_format_operation(stuck)} of client "
-        f"{stuck.client} at {stuck.ended_ns / SECOND:.6f} s. Up to {most_concurrent} are concurrent, and {unknown_count} "
+        f"{stuck.client} at {stuck.ended_ns / SECOND:.6f} s. Up to {max_concurrent} are concurrent, and {unknown_count} "
         "have an unknown outcome. Keep both near 10 or below: use more keys or fewer clients, and call operation.fail() "
         "where an operation certainly had no effect"
     )

@@ -96,7 +96,7 @@ class NamedOperation:
         self._record.result = Held.of(value)
 
     def fail(self) -> None:
-        """State that the operation has had no effect, and never will. After a timeout, nobody knows that."""
+        """State that the operation has had no effect, and never will. A timeout does not show that."""
         self._require_open("fail() is called")
         self._record.outcome = "fail"
 

@@ -51,7 +51,7 @@ class WriteRows:
 
     ``id`` identifies the request across retries. A partition remembers its writes for as long as clients may retry, and
     deduplicates the retries (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
-    An attempt can arrive later still. The partition tells that from ``date_ns``, and rejects it.
+    An attempt can arrive later still. The partition detects that by ``date_ns``, and rejects it.
     """
 
     id: str

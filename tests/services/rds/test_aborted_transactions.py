@@ -63,7 +63,7 @@ def test_a_deadlock_victim_that_ignores_the_error_is_retried() -> None:
 
 
 def test_statements_that_arrive_after_their_rollback_start_no_transaction() -> None:
-    """Nobody would end it, and it would hold its locks."""
+    """Its client would never end it, and it would hold its locks."""
     harness = RdsHarness()
     client = harness.client()
     harness.do(client.transaction(lambda t: t.insert("t", (1,), {"v": 1})))
