@@ -84,7 +84,7 @@ check:
   seeds: 25
   profile: swarm
   faults_until: 4500ms
-  converge: 9s  # a seed may draw a master_share that admits one job at a time: 12 jobs of 0.7 s
+  converge: 9s
   budget: {servers_down: 0, disks_lost: 1, replicas: 3}
 
 expected_warnings:

@@ -263,7 +263,11 @@ class OnlyFailuresCount(Invariant):
 
 
 class JobsEnd(Invariant):
-    """FX11: every submitted job ends; checked from the counts that the submitting loads report."""
+    """FX11: every submitted job ends; checked from the counts that the submitting loads report.
+
+    The bound is for a recovery, and not for a queue of jobs. That of a job which is admitted in the place of one that
+    has ended starts then, and the jobs behind it may wait for as long.
+    """
 
     id = "FX11"
     name = "fuxi.jobs-finish"
@@ -276,14 +280,38 @@ class JobsEnd(Invariant):
         super().__init__()
         assert config.liveness is not None
         self._recoverable = recoverable
+        self._bound_ns = config.converge
         self._due_ns = config.liveness.after + config.converge
+        self._last_end_ns = -1
+        # By job that is admitted and has not ended: when it must have ended.
+        self._deadlines_ns: dict[str, int] = {}
+        self._unadmitted: set[str] = set()
+
+    @on("fuxi.app_submitted")
+    def _on_app_submitted(self, now_ns: int, fact: facts.AppSubmitted) -> None:
+        if fact.app_kind == "job":
+            self._unadmitted.add(fact.app)
+
+    @on("fuxi.master_requested")
+    def _on_master_requested(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
+        if fact.app in self._unadmitted:
+            self._unadmitted.remove(fact.app)
+            self._deadlines_ns[fact.app] = now_ns + self._bound_ns if now_ns == self._last_end_ns else self._due_ns
+
+    @on("fuxi.app_ended")
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
+        self._unadmitted.discard(fact.app)
+        self._deadlines_ns.pop(fact.app, None)
+        self._last_end_ns = now_ns
 
     @on("fuxi.load_account")
     def _on_load_account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
         if now_ns < self._due_ns or self._recoverable.explain_rejection():
             return
         self.evaluated += 1
-        for what in ("submitting", "running", "lost"):
+        is_queue_moving = now_ns < min(self._deadlines_ns.values(), default=0)
+        may_run = len(self._deadlines_ns) + len(self._unadmitted) if is_queue_moving else 0
+        for what, limit in (("submitting", 0), ("running", may_run), ("lost", 0)):
             count = getattr(fact, what)
-            if count:
+            if count > limit:
                 self.violate(now_ns, f"of {fact.started} jobs of load {fact.load} {count} are still {what}")

@@ -62,8 +62,11 @@ class SnapshotFile:
             claimed = Snapshot(self._attempt, before.number if before is not None else 0, tasks)
 
             def on_written(answer: Answer) -> None:
-                if answer.ok:
-                    then(before if tasks else None)
+                if answer.ok and tasks:
+                    then(before)
+                elif answer.ok:
+                    # The snapshot may be missing because the job has ended.
+                    self.confirm_running(lambda: then(None))
                 elif answer.error == "no-parent":
                     self._make_folders(lambda: self.claim(then))
                 elif answer.error in _MOVED:

@@ -9,6 +9,7 @@ import pytest
 
 from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord, compute_max_bytes, decode_snapshot
 from feitian_sim.fuxi.job.snapshot_file import SnapshotFile
+from feitian_sim.fuxi.ports import ENDED
 from feitian_sim.kernel import SECOND
 from tests.support.fuxi.job_harness import JobHarness
 
@@ -130,3 +131,16 @@ def test_a_lost_session_leaves_no_doubt() -> None:
     harness.sim.run_until(95 * SECOND)
     assert incarnation.saved == [1, 2, 3]
     assert not incarnation.replaced
+
+
+@pytest.mark.parametrize("has_ended", [False, True])
+def test_a_master_that_finds_no_snapshot_starts_only_if_its_job_has_not_ended(has_ended: bool) -> None:
+    harness = JobHarness()
+    late = _Incarnation(harness, 2)
+    operator = harness.nuwa.client(harness.sim.owner("operator"), harness.datacenter.machines[0], "operator")
+    if has_ended:
+        operator.open(lambda: operator.create(f"{ENDED}job", b'[1, true, ""]', lambda _: None))
+    harness.sim.run_until(2 * SECOND)
+    late.file.open(lambda: late.file.claim(late.claimed.append))
+    harness.sim.run_until(4 * SECOND)
+    assert (late.replaced, late.claimed) == ((True, []) if has_ended else (False, [None]))
