@@ -345,6 +345,7 @@ def assess(
     variants: Mapping[str, Mapping[str, Any]] | None = None,
     incidents: str | Sequence[str] = ALL_LEVELS,
     quick: bool = False,
+    survey: bool = False,
     overrides: Overrides = None,
     seed: Integer | None = None,
     runs: Integer | None = None,
@@ -365,7 +366,7 @@ def assess(
 
     ``incidents`` has any of ``all``, ``disk``, ``machine``, ``rack``, ``power_domain``, ``zone`` and ``growth``, or a
     named loss such as ``machine=ada``. ``all`` loses a unit of every level. ``quick`` leaves out the probabilities of
-    data loss and the rows on clients.
+    data loss and the rows on clients. ``survey`` adds the measures of each layout, ``layouts``, as ``--all`` does.
 
     Raises ScenarioError for mistakes in the scenario, without a dataset, and if no design can be assessed.
     """
@@ -376,6 +377,7 @@ def assess(
     params = {
         "incidents": listed,
         "quick": quick,
+        "survey": survey,
         "baseline": None if baseline is None else str(baseline),
         "objective": objective,
     }

@@ -21,6 +21,7 @@ from feitian_sim.experiments.runs.stored_requests import tabulate_requests
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.studies.retired import RETIRED_KINDS, split_into_tables
+from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.build import build_report
 from feitian_sim.report.commands.durability import tabulate_estimates
@@ -222,8 +223,13 @@ class DesignResults(_Study):
 
     @property
     def layouts(self) -> pd.DataFrame:
-        """The measures of each design's first layout, a row per design: ``copysets``, ``disks.maximum`` and others."""
+        """The measures of each design's first layout, a row per design: ``copysets``, ``disks.maximum`` and others.
+
+        Raises ScenarioError if the layouts were not surveyed.
+        """
         surveys = {column.label: asdict(column.survey) for column in self.designs.columns if column.survey}
+        if not surveys:
+            raise ScenarioError("the layouts were not surveyed: pass survey=True to assess, or --all to the command")
         return pd.json_normalize(list(surveys.values())).set_axis(pd.Index(list(surveys), name="design"))
 
     @property

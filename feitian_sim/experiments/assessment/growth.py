@@ -37,7 +37,7 @@ def measure_growth(design: Design) -> Growth | Missing:
     """Return what is moved, under the scenario's loads, after a rack joins; see :func:`derive_growth`."""
     design.notify("simulating the addition of a rack")
     try:
-        growing = derive_growth(design.loaded)
+        growing = derive_growth(design)
         with share_layout(design):
             probe_settings = ("load=[]", "pangu.scrub=null", *list_time_settings(PROBE_S, samples=2))
             record = observe(growing, design.run, probe_settings, () if growing.scenario.load else _VALUES).record
@@ -60,14 +60,15 @@ def measure_growth(design: Design) -> Growth | Missing:
     )
 
 
-def derive_growth(loaded: Loaded) -> Loaded:
+def derive_growth(design: Design) -> Loaded:
     """Return the scenario in which a rack of the largest machines joins, or of those that ``cluster.added`` adds.
 
     A design that would leave the rack empty gets a rebalancer. Raises ScenarioProblems.
     """
+    loaded = design.loaded
     return reload_steady(
         loaded,
-        *list_run_settings(loaded, _VALUES, unit_count=len(loaded.scenario.cluster.rack_names)),
+        *list_run_settings(design, _VALUES),
         *list_time_settings(PROBE_S, samples=2),
         *_list_rack_settings(loaded),
         *_list_rebalance_settings(loaded),

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.imported import withhold_times
 from feitian_sim.experiments.assessment.model import Assumptions, Missing, UnitLoss
-from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.studies.incidents import ALL_LEVELS
 from feitian_sim.scenario.design_rows import LEVELS
 
@@ -32,12 +31,12 @@ def simulate_incidents(
         if len(losses.units["machine"].names) > 1:
             wanted.add("machine")
     losses_by_incident = {
-        level: time_losses(design, level, losses.choose_for_times(level))
+        level: tuple(losses.list_losses(level).values())
         for level, units in losses.units.items()
         if level in wanted and units.names[0]
     }
     for text in incidents:
         level, _, pattern = text.partition("=")
         if level in LEVELS and pattern and (name := losses.find_unit(level, pattern)):
-            losses_by_incident[text] = time_losses(design, level, {name: 1.0})
+            losses_by_incident[text] = tuple(losses.list_losses(level, {name: 1.0}).values())
     return dict(withhold_times(design.loaded, losses_by_incident))

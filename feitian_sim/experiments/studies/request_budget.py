@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Mapping
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import PERCENTILES
+from feitian_sim.pangu.batched.shortfalls import REFINEMENT
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
@@ -33,20 +35,25 @@ def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
     return [] if budget == loaded.scenario.pangu.request_budget else [f"pangu.request_budget={budget}"]
 
 
-def choose_request_budget(loaded: Loaded, values: Iterable[str]) -> int:
-    """Return the budget of :func:`list_budget_settings`, or that of the scenario if there is no override."""
+def choose_request_budget(loaded: Loaded, values: Iterable[str], *, may_refine: bool = False) -> int:
+    """Return the budget of :func:`list_budget_settings`, or that of the scenario if there is no override.
+
+    With ``may_refine``, it is that of a first attempt, which a refinement brings to at least that size.
+    """
     scenario = loaded.scenario
     assert scenario.pangu is not None
     default = PanguConfig.model_fields["request_budget"].default
     loads = select_simulated_loads(scenario).values()
-    if not loads or scenario.pangu.request_budget != default:
-        return scenario.pangu.request_budget
+    budget = scenario.pangu.request_budget
+    if not loads or (budget != default and not may_refine):
+        return budget
+    min_count = _MIN_REQUESTS if budget == default else budget
     rates = _sum_arrival_rates(scenario)
     total_rate = sum(rates.values())
     percentile = max((PERCENTILES.get(name.rpartition(".")[2], 0.0) for name in values), default=0.0)
     clients = sum(config.count_clients(scenario.cluster.server_count) or 1 for config in loads if config.arrival is None)
     needs = [
-        _MIN_REQUESTS,
+        min_count / REFINEMENT if may_refine else min_count,
         _TAIL_REQUESTS / (1 - percentile) / _find_rarest_share(rates),
         min(_REQUESTS_PER_DISK * scenario.cluster.disk_count, _FILLING_S * total_rate),
         _REQUESTS_PER_CLIENT * clients,
@@ -54,7 +61,7 @@ def choose_request_budget(loaded: Loaded, values: Iterable[str]) -> int:
     placement = loaded.create_policy("pangu.placement")
     if rates["write"] and not (placement and placement.computes):
         needs.append(total_rate * _HEARTBEATS * scenario.pangu.heartbeat.every / SECOND)
-    return int(min(round(max(needs)), default))
+    return int(min(math.ceil(max(needs)), budget))
 
 
 def _sum_arrival_rates(scenario: Scenario) -> dict[str, float]:

@@ -19,17 +19,19 @@ def refine(
     """Return the scenario of the second attempt, and a fact for each sample that it enlarges.
 
     If there are ``needed_values``, a shortfall must withhold one of them or the statistics of a load. All samples that
-    fell short are then enlarged, so that a replay need not know these values.
+    fell short are then enlarged, so that a replay need not know these values. The runs of a table of designs are never
+    replayed, and enlarge only the others.
 
     Raises ScenarioError if that does not fit into memory: to keep the first attempt instead would make the results depend
     on the machine.
     """
-    if needed_values and not (find_shortfall(shortfalls, *needed_values) or any(each.load for each in shortfalls)):
+    needed = [each for each in shortfalls if each.load or not needed_values or find_shortfall([each], *needed_values)]
+    if not needed:
         return loaded, []
     scenario = loaded.scenario
     assert scenario.pangu is not None
     refinements: dict[str, Refined] = {}
-    for shortfall in shortfalls:
+    for shortfall in needed if loaded.has_coarse_rows else shortfalls:
         size = choose_refined_size(shortfall.key, scenario.pangu, scenario.cluster, list_absent(scenario))
         if size is not None:
             refinements.setdefault(shortfall.key, Refined(key=shortfall.key, value=size, reason=shortfall.reason))

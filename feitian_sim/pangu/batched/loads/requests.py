@@ -807,7 +807,7 @@ class Requests:
         """At the end of the run, yield what its windows do not support."""
         if not self.has_skipped:
             return
-        yield from self.find_copy_shortfalls()
+        yield from self._find_copy_shortfalls()
         overload = self._find_overload()
         if reason := self._find_transient(overload.queued_count if overload else 0) or self._find_unmoved_bytes(tables):
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=REQUEST_METRICS)
@@ -818,7 +818,7 @@ class Requests:
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="pangu.*_latency_s.p99*")
         yield from find_small_samples(tables, self._loads)
 
-    def find_copy_shortfalls(self) -> Iterator[Shortfall]:
+    def _find_copy_shortfalls(self) -> Iterator[Shortfall]:
         """Yield a shortfall for each kind of copy that has so far competed with a backlog that the windows shorten."""
         for lane, name, metrics in TIMED_LANES:
             if self._is_significant(self.hardware.backlogs.beside_copies_ns[lane]):
