@@ -123,7 +123,7 @@ def _print_dry_run(params: StudyKind, study: Study, jobs: int | None, as_json: b
         variants = [variants[n * (count - 1) // (_PILOT_POINTS - 1)] for n in range(_PILOT_POINTS)]
     with show_step("simulating pilot runs", quiet):
         estimates = [params.estimate_point(variant, PILOT_S / len(variants)) for variant in variants]
-    cpu_s = sum(point.cpu_seconds for point in estimates) * count / len(variants) / jobs
+    cpu_s = params.start_s + sum(point.cpu_seconds for point in estimates) * count / len(variants) / jobs
     runs, memory_bytes = count * study.run_count, max(point.memory_bytes for point in estimates) * jobs
     if as_json:
         print_json(

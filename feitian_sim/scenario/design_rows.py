@@ -172,9 +172,7 @@ def _list_rows() -> Iterator[DesignRow]:
     yield from _list_loss_rows(
         "named", f"the failure of a {ANY_UNIT}", "It is of a loss that is named in brackets, such as `[machine=ada]`."
     )
-    run = (
-        "It is of one run with requests, which loses the unit with the most raw capacity, unless `--incidents` names one."
-    )
+    run = "It is of one run with requests, which loses the unit with the longest repair, unless `--incidents` names one."
     phases = {"before": f"before a {ANY_UNIT} failure", "repair": f"during a {ANY_UNIT} repair"}
     for operation in ("read", "write"):
         for phase, words in phases.items():

@@ -1,6 +1,6 @@
 """Runs the numbered random cases of a campaign in worker processes, resumably.
 
-``make fuzz``, ``accuracy``, ``bottlenecks``, ``comparisons`` and ``assessments`` share this runner and its
+``make fuzz``, ``accuracy``, ``bottlenecks`` and ``comparisons`` share this runner and its
 options. The name of a log has the seed and the hash of the code, so a command resumes only from results that the same
 code computed.
 """

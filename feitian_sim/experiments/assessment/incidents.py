@@ -20,6 +20,7 @@ def simulate_incidents(
     levels that have several units, and other ones than a smaller level, and machines. What is no loss, or has no unit in
     this design, is left out. Raises ScenarioError if the data cannot be placed.
     """
+    design.warn_of_low_fill()
     if reason := design.unbatched_reason:
         return Missing(reason)
     design.warn_of_few_rows()

@@ -8,9 +8,7 @@ from dataclasses import replace
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.survival import list_pieces
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.measures.diagnostic import create_warning
 from feitian_sim.pangu.config.cell import SurveyConfig
-from feitian_sim.pangu.survey.low_fill import describe_low_fill
 from feitian_sim.pangu.survey.survey import Survey, measure_removal, survey
 
 
@@ -30,8 +28,4 @@ def survey_layout(design: Design) -> Survey:
         requested=config.survey or SurveyConfig(),
         disk_bytes=None if design.unbatched_reason else design.refine().losses.fills.estimate_bytes(),
     )
-    if warning := describe_low_fill(
-        config, scenario.cluster, "loss probabilities, copysets, scatter width and imbalance"
-    ):
-        design.diagnostics.append(create_warning("low-fill", warning))
     return replace(measures, shrunk=measure_removal(rows, policy, config))

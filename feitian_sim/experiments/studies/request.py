@@ -59,6 +59,8 @@ class StudyKind(BaseModel, ABC):
     shares_tasks: ClassVar[bool] = False
     #: Whether it simulates incidents of its own in the batched model, whatever the scenario states.
     injects_incidents: ClassVar[bool] = False
+    #: For ``--dry-run``: the CPU seconds that the estimates of its points leave out.
+    start_s: ClassVar[float] = 0.0
     #: The modules that its tasks import beyond those of a run. Local workers share one import of them.
     worker_modules: ClassVar[tuple[str, ...]] = ()
 

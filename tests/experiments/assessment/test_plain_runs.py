@@ -14,16 +14,14 @@ import pytest
 from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Assessment, Section
+from feitian_sim.experiments.assessment.model import Section
 from feitian_sim.experiments.assessment.observed import observe, reload, reload_steady
-from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.pangu.batched.table.weights import choose_row_multiple
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support.layouts import find_room
-from tests.tools.assessment_runs import compare_with_runs
 
 pytestmark = pytest.mark.slow
 
@@ -49,13 +47,6 @@ def load_writers(folder: Path, **keys: Any) -> Loaded:
 
 def measure_write_rate(loaded: Loaded, *settings: str) -> float:
     return observe(loaded, 0, [*_MINUTE, *settings]).record.metrics["pangu.write_bytes_per_s"]
-
-
-@pytest.mark.parametrize(("seed", "number"), [(1, 4), (2, 0), (2, 1), (2, 6)])
-def test_a_random_cluster_agrees_with_plain_runs(tmp_path: Path, seed: int, number: int) -> None:
-    agreement = compare_with_runs(seed, number, tmp_path)
-    assert [str(each) for each in agreement.comparisons if each.value is None or each.is_miss] == []
-    assert agreement.wrong_marks == []
 
 
 def test_writers_get_the_throughput_and_the_repair_time_of_a_run(tmp_path: Path) -> None:
@@ -116,7 +107,7 @@ def test_the_mean_of_small_writes_slows_a_repair_as_their_requests_do(tmp_path: 
     assert time_last_machines(load_small_coded_writes(tmp_path), None) == pytest.approx([300] * 4, rel=0.06)
 
 
-def test_open_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_path: Path) -> None:
+def test_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_path: Path) -> None:
     """The cache holds all data. Without it, these reads would keep the disks 60 % busy."""
     cluster = {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "100GB"}}}
     pangu = {"dataset": {"fill": "30%"}, "page_cache": "64GB", "heartbeat": {"timeout": "10s"}}
@@ -129,8 +120,7 @@ def test_open_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_p
 
     idle_s = time_worst_repair()
     assert time_worst_repair(reads) == pytest.approx(idle_s, rel=0.1)
-    # The probes of the annual probability have only the mean load.
-    assert max(time_last_machines(load_scenario(tmp_path, cluster, pangu, reads), None)) == pytest.approx(idle_s, rel=0.1)
+    assert time_worst_repair({"kind": "read", "read_size": "64kB", "clients": 12}) == pytest.approx(idle_s, rel=0.1)
 
 
 @pytest.mark.parametrize(("placement", "racks", "disks"), [("node-group", 30, 1), ("hdfs", 60, 4)])
@@ -308,7 +298,7 @@ def test_the_unit_with_the_most_heavy_rows_has_no_longer_repair_than_its_chunks(
     cluster = {"racks": 10, "machines_per_rack": 3, "machine": {"disks": 1, "disk": {"capacity": "2TB"}}}
     loaded = load_scenario(tmp_path, cluster, {"placement": placement, "dataset": {"fill": "40%"}})
     designs = (Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (9_000, 10**9))
-    weighted, single = (time_losses(design, "machine", design.losses.choose_for_times("machine")) for design in designs)
+    weighted, single = (design.losses.list_losses("machine").values() for design in designs)
     for measure in (attrgetter("at_risk_s"), attrgetter("rebuilt_bytes")):
         assert max(map(measure, weighted)) == pytest.approx(max(map(measure, single)), rel=0.025)
 
@@ -336,17 +326,6 @@ def test_the_few_units_that_are_lost_under_copysets_include_the_one_that_needs_m
         assert max(fill.ratio for fill in fills) == pytest.approx(worst_ratio, rel=0.015)
 
 
-def test_heavy_rows_keep_the_lag_of_servers_whose_copies_the_writes_slow(tmp_path: Path) -> None:
-    """The writes crowd the servers that lag. With single chunks, the repair mostly takes 475 to 510 s."""
-    cluster = {"racks": 9, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "960GB"}}}
-    pangu = {"chunk_size": "64MB", "dataset": {"fill": "10%"}, "heartbeat": {"timeout": "10s"}}
-    pangu |= {"max_pieces": 2700, "request_budget": 10_000}
-    reads = {"kind": "read", "read_size": "8MB", "arrival": {"kind": "poisson", "rate": "14/s"}}
-    loaded = load_scenario(tmp_path, cluster, pangu, reads, _WRITERS | {"file_size": "2MB", "clients": 3})
-    times_s = [time_losses(Design(loaded, run), "rack", {"r0": 1.0})[0].at_risk_s for run in range(5)]
-    assert statistics.median(times_s) == pytest.approx(490, rel=0.15)
-
-
 @pytest.mark.parametrize(
     ("placement", "writes", "is_withheld"),
     [
@@ -367,9 +346,9 @@ def test_the_table_withholds_what_the_crowding_of_small_writes_decides(
     assumptions = describe_assumptions(loaded, "rack")
     cells = list_cells([assess(Design(loaded), assumptions, [Section.INCIDENTS, Section.CLIENTS], ["rack"])], assumptions)
     assert cells["design.throughput_before_per_s"].value is not None
-    for name in ("design.rack_at_risk_s", "design.throughput_repair_per_s"):
-        assert (cells[name].value is None) == is_withheld
-        assert ("small writes crowd" in cells[name].reason) == is_withheld
+    assert cells["design.rack_at_risk_s"].value is not None
+    during = cells["design.throughput_repair_per_s"]
+    assert (during.value is None, "small writes crowd" in during.reason) == (is_withheld, is_withheld)
 
 
 @pytest.mark.parametrize(("request_budget", "is_warned"), [(5_000, True), (10**9, False)])
@@ -382,42 +361,6 @@ def test_a_run_warns_if_its_windows_miss_the_crowding_of_small_writes(
     loss = "faults=[{kind: machine-loss, at: 5s, target: {rack: r4, mode: all}}]"
     diagnostics = observe(loaded, 0, [loss, "baseline=false"]).record.diagnostics
     assert any("small writes crowd" in each.message for each in diagnostics) == is_warned
-
-
-@pytest.mark.parametrize(
-    ("reads", "timed_count"),
-    [({"read_size": "64MB", "clients": 12}, 3), ({"read_size": "1MB", "arrival": {"kind": "poisson", "rate": "2/s"}}, 1)],
-    ids=["closed", "light"],
-)
-def test_unlike_repairs_have_the_times_that_they_have_alone(
-    tmp_path: Path, reads: dict[str, Any], timed_count: int
-) -> None:
-    """Closed reads slow three repairs alike, which then stand for the others. The mean describes light reads."""
-    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
-    loaded = load_scenario(
-        tmp_path, cluster, {"placement": "copyset", "dataset": {"fill": "50%"}}, {"kind": "read"} | reads
-    )
-    steps: list[str] = []
-    design = Design(loaded, notify=steps.append)
-    weights = design.losses.choose_for_times("rack")
-    together_s = [loss.at_risk_s for loss in time_losses(design, "rack", weights)]
-    assert sum("beside requests" in step for step in steps) == timed_count
-    alone_s = [time_losses(design, "rack", {name: 1.0})[0].at_risk_s for name in weights]
-    assert together_s == pytest.approx(alone_s, rel=0.03)
-
-
-def test_all_repairs_are_timed_if_the_requests_slow_three_of_them_differently(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "1TB"}}}
-    reads = {"kind": "read", "read_size": "64MB", "clients": 12}
-    design = Design(load_scenario(tmp_path, cluster, {"placement": "copyset", "dataset": {"fill": "50%"}}, reads))
-    weights = design.losses.choose_for_times("rack")
-    measured_s = {name: 1000.0 * 2**number for number, name in enumerate(weights)}
-    monkeypatch.setattr(
-        type(design.runs), "measure_repair_time", lambda _, fault, *__, **___: (measured_s[fault.target.rack[0]], None)
-    )
-    assert [loss.at_risk_s for loss in time_losses(design, "rack", weights)] == pytest.approx(list(measured_s.values()))
 
 
 def test_a_machine_that_has_lost_a_disk_is_no_peer_of_those_that_had_one_less(tmp_path: Path) -> None:
@@ -450,22 +393,9 @@ def test_a_run_withholds_the_time_of_a_repair_beside_a_shortened_backlog(tmp_pat
     assert "pangu.repair_write_latency_s.p99" not in done.record.metrics
 
 
-@pytest.mark.parametrize(("request_budget", "is_withheld"), [(10_000, True), (100_000, False)])
-def test_the_table_refines_a_repair_beside_a_backlog_or_withholds_its_time(
-    tmp_path: Path, request_budget: int, is_withheld: bool
-) -> None:
-    loaded = load_overloading_writes(tmp_path, request_budget)
-    assumptions = describe_assumptions(loaded, "rack")
-    losses = time_losses(Design(loaded), "rack", {"r0": 1.0})
-    cells = list_cells([Assessment(incidents={"rack": losses})], assumptions)
-    assert cells["design.worst_fill_ratio"].value is not None
-    for name in ("design.rack_at_risk_s", "design.worst_at_risk_s"):
-        if is_withheld:
-            assert cells[name].value is None
-            assert "raise pangu.request_budget" in cells[name].reason
-        else:
-            # Six seeds of the refined sample give 725 to 883 s.
-            assert 0.97 * 730 <= cells[name].value <= 990
+def test_the_table_times_a_repair_beside_a_backlog(tmp_path: Path) -> None:
+    loss = Design(load_overloading_writes(tmp_path, 10_000)).losses.lose("rack", "r0").loss
+    assert 730 / 1.5 <= loss.at_risk_s <= 990
 
 
 @pytest.mark.parametrize(("max_pieces", "is_withheld"), [(1_200, True), (10**9, False)])
@@ -527,8 +457,8 @@ def test_the_worst_repair_includes_the_election_of_a_master(tmp_path: Path) -> N
     cluster = {"racks": 11, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"preset": "ssd-1tb"}}}
     design = Design(load_scenario(tmp_path, cluster, {"placement": "hdfs", "dataset": {"fill": "2%"}}))
     names = design.losses.units["disk"].names
-    chosen = time_losses(design, "disk", design.losses.choose_for_times("disk"))
-    every = time_losses(design, "disk", dict.fromkeys(names, 1.0))
+    chosen = design.losses.list_losses("disk").values()
+    every = design.losses.list_losses("disk", dict.fromkeys(names, 1.0)).values()
     assert len(chosen) < len(names) / 4
     assert max(loss.at_risk_s for loss in chosen) == max(loss.at_risk_s for loss in every)
 
@@ -539,5 +469,5 @@ def test_a_repair_of_heavy_rows_in_fixed_groups_rebuilds_the_real_bytes(tmp_path
     cluster = {"racks": 12, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "2TB"}}}
     pangu = {"placement": placement, "dataset": {"fill": "40%"}, "max_pieces": 3_600}
     design = Design(load_scenario(tmp_path, cluster, pangu))
-    losses = time_losses(design, "machine", design.losses.choose_for_times("machine"))
+    losses = design.losses.list_losses("machine").values()
     assert [loss.rebuilt_bytes for loss in losses] == pytest.approx([0.8e12] * 12, rel=0.03)

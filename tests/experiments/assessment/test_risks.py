@@ -178,6 +178,36 @@ def test_failures_faster_than_repairs_have_no_yearly_row():
     assert isinstance(estimate_yearly_risks(design).total, Missing)
 
 
+BUSY = (
+    "cluster={racks: 4, machines_per_rack: 2, machine: {disks: 1, disk: {capacity: 8TB}}}",
+    "pangu.repair={bandwidth: 8kbit/s, per_server: 1}",
+    f"faults=[{{kind: disk-fail, rate: 2/year, replace_after: 1h, {ALL}}}]",
+    "pangu.dataset.bytes=12GB",
+)
+
+
+@pytest.mark.slow
+def test_where_repairs_overlap_the_yearly_row_is_that_of_simulated_years():
+    design = create_design(*BUSY)
+    risk = estimate_yearly_risks(design).without_racks
+    years = [design.runs.simulate(1000 + year) for year in range(100)]
+    assert not risk.left_out
+    assert risk.chance.value == pytest.approx(sum(bool(year.losses) for year in years) / len(years), rel=0.35)
+
+
+@pytest.mark.slow
+def test_with_weighted_rows_it_is_a_lower_bound_that_meets_no_requirement(tmp_path: Path):
+    scenario = tmp_path / "cell.yaml"
+    scenario.write_text(f"{CELL}expect: [design.yearly_loss_ratio < 0.999999]\n")
+    settings = [f"--set={setting}" for setting in (*BUSY, "pangu.max_pieces=290")]
+    assert invoke(["assess", str(scenario), *settings, "-o", str(tmp_path), "--no-figures", "-q"]) == ExitCode.FAILED
+    (column,) = json.loads(next(tmp_path.glob("*/assessment.json")).read_text())["columns"]
+    cell = column["cells"]["design.yearly_loss_ratio"]
+    assert cell["is_lower_bound"]
+    assert 0 < cell["value"] < 0.999
+    assert "repairs delay each other" in cell["reason"]
+
+
 def run_command(folder: Path, capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[str, Path]:
     (folder / "cell.yaml").write_text(CELL, encoding="utf-8")
     output = folder / arguments[0]
@@ -246,7 +276,7 @@ def test_a_backfill_to_a_full_disk_waits_for_the_replacement_and_not_for_ever() 
     pangu: {{model: batched, placement: {{kind: crush, groups: 32, balancer: false}}, dataset: {{fill: 58%}}}}
     faults: [{{kind: machine-loss, rate: 1%/year, replace_after: 1d, {ALL}}}]
     """
-    waits_s = LossEstimator(load_text(dedent(text)), simulates_years=False).waits.quantiles_s
+    waits_s = LossEstimator(load_text(dedent(text))).waits.quantiles_s
     assert 86_400 < waits_s.max() < 2 * 86_400
 
 

@@ -82,12 +82,13 @@ def list_kinds(machine: dict[str, Any]) -> str:
 
 @pytest.mark.parametrize("level", ["machine", "rack"])
 @pytest.mark.parametrize("setting", ["pangu.placement=pangu", "pangu.election.session=1h"])
-def test_two_equal_units_give_the_result_of_all(tmp_path: Path, level: str, setting: str) -> None:
+def test_one_of_equal_units_gives_the_result_of_all(tmp_path: Path, level: str, setting: str) -> None:
     """The repair after the loss of the leading master waits for its session to expire."""
     design = create_small_design(tmp_path, setting)
-    weights = design.losses.choose(level)
+    weights = design.losses.choose_for_times(level)
     names = design.losses.units[level].names
-    assert len(weights) == 2
+    assert sum(map(bool, weights.values())) == 1
+    assert len(weights) == (2 if "session" in setting else 1)
     assert sum(weights.values()) == len(names)
     all_units = dict.fromkeys(names, 1.0)
     assert summarize(design, level, weights) == pytest.approx(summarize(design, level, all_units), rel=0.04)
@@ -103,8 +104,7 @@ def test_two_equal_units_give_the_result_of_all(tmp_path: Path, level: str, sett
         "cluster.network={kind: fat-tree}",
         "pangu.spread={rack: 1}",
         "pangu.placement=copyset",
-        "pangu.placement=hdfs",
-        "pangu.max_pieces=1000",
+        "pangu.max_pieces=500",
     ],
 )
 def test_racks_that_may_differ_are_all_lost(tmp_path: Path, setting: str) -> None:
@@ -180,12 +180,12 @@ def test_one_large_probe_suffices_only_for_failures_that_are_alike(
     assert [levels.count(1), levels.count(2)] == probe_counts
 
 
-@pytest.mark.parametrize(("nic", "is_reused"), [("10Gbit/s", True), ("100Mbit/s", False)])
-def test_the_run_with_clients_gives_the_utilisation_only_of_the_longest_repair(
-    tmp_path: Path, nic: str, is_reused: bool
+@pytest.mark.parametrize(("incidents", "is_reused"), [([], True), (["rack=r0"], False)])
+def test_the_run_with_clients_loses_the_worst_unit_and_gives_the_utilisation(
+    tmp_path: Path, incidents: list[str], is_reused: bool
 ) -> None:
-    """The clients' run loses the first rack. If its NICs are slow, its repair is the shortest."""
-    kinds = [{"name": "first", "racks": 1, "machine": {"nic": nic}}, {"name": "other", "racks": 5}]
+    """The NICs of the first rack are slow, so its repair is the shortest."""
+    kinds = [{"name": "first", "racks": 1, "machine": {"nic": "100Mbit/s"}}, {"name": "other", "racks": 5}]
     design = create_small_design(
         tmp_path,
         "cluster.machine.nic=10Gbit/s",
@@ -196,7 +196,7 @@ def test_the_run_with_clients_gives_the_utilisation_only_of_the_longest_repair(
     steps: list[str] = []
     design.notify = steps.append
     assumptions = replace(ASSUMPTIONS, reserved_level="rack")
-    utilisation = assess(design, assumptions, [Section.CLIENTS, Section.UTILISATION]).utilisation
+    utilisation = assess(design, assumptions, [Section.CLIENTS, Section.UTILISATION], incidents).utilisation
     assert any("utilisation" in step for step in steps) != is_reused
     alone = measure_worst_utilisation(design, assumptions, Missing("no run"))
     assert (utilisation.resource, utilisation.ratio) == (alone.resource, pytest.approx(alone.ratio, abs=0.03))

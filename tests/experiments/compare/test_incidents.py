@@ -18,11 +18,11 @@ from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.growth import derive_growth, measure_growth
 from feitian_sim.experiments.assessment.model import Clients, RepairOutcome
 from feitian_sim.experiments.assessment.observed import list_run_settings, reload
+from feitian_sim.experiments.assessment.request_budget import choose_request_budget
 from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, parse_incidents
 from feitian_sim.experiments.studies.request import StudyRequest
-from feitian_sim.experiments.studies.request_budget import list_budget_settings
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.experiments.studies.study import Study, expand_axes
@@ -124,7 +124,7 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
         faults=[crash],
         sweep={"pangu.placement": ["pangu", "crush"], "faults": [[], [crash]]},
     )
-    balanced, backfilled = map(derive_growth, study.variants.values())
+    balanced, backfilled = map(derive_growth, map(Design, study.variants.values()))
     assert balanced.scenario.pangu
     assert backfilled.scenario.pangu
     assert study.base.scenario.pangu
@@ -146,7 +146,7 @@ def test_growth_starts_from_the_listed_fill_of_each_disk(tmp_path: Path, placeme
         cluster={"machine_list": {"file": "machines.csv"}},
         pangu={"placement": placement, "dataset": {"filled_by": placement, "file_size": "1MB"}},
     )
-    (growth,) = map(derive_growth, study.variants.values())
+    (growth,) = map(derive_growth, map(Design, study.variants.values()))
     before_joining = reload(growth, "warmup=0s", "duration=2s", "sample_every=1s", "pangu.rebalance=none", lint=False)
     assert build(before_joining).run().metrics["pangu.used_max_disk_ratio"] == pytest.approx(0.7, abs=0.005)
     assert not reload(growth, "operations=[]", lint=False).scenario.cluster.initial_disk_fill
@@ -222,9 +222,9 @@ def _create_reads(rate: str) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("loads", "stated", "budget"),
     [
-        ([_create_reads("99/s")], {}, 100_000),
+        ([_create_reads("99/s")], {}, 25_000),
         # Six disks fill their queues long before two seconds.
-        ([_create_reads("200000/s")], {}, 100_000),
+        ([_create_reads("200000/s")], {}, 25_000),
         ([_create_reads("99/s")], {"request_budget": 7000}, 7000),
         ([{"kind": "read", "clients": 300}], {}, 300_000),
         (
@@ -241,22 +241,22 @@ def _create_reads(rate: str) -> dict[str, Any]:
 def test_an_incident_simulates_only_the_requests_that_it_needs(tmp_path: Path, loads, stated, budget) -> None:
     study = _prepare(tmp_path, "disk,rack", pangu={"dataset": {"bytes": "6GB"}, **stated}, load=loads)
     (variant,) = study.variants.values()
-    settings = list_run_settings(variant, ["pangu.read_latency_s.p99"], unit_count=3)
+    settings = list_run_settings(Design(variant), ["pangu.read_latency_s.p99"])
     assert reload(variant, *settings, lint=False).scenario.pangu.request_budget == budget
 
 
-@pytest.mark.parametrize(("rate", "budget"), [("1000/s", 100_000), ("60000/s", 2 * 60_000), ("200000/s", 32 * 4800)])
+@pytest.mark.parametrize(("rate", "budget"), [("1000/s", 25_000), ("60000/s", 2 * 60_000), ("200000/s", 32 * 4800)])
 def test_requests_grow_with_busy_disks_only(tmp_path: Path, rate: str, budget: int) -> None:
     cluster = {"racks": 10, "machines_per_rack": 40, "machine": {"disks": 12}}
     loaded = load(_create_request(tmp_path, cluster=cluster, load=[_create_reads(rate)]).scenario, lint=False)
-    assert list_budget_settings(loaded, ["pangu.read_latency_s.p99"]) == [f"pangu.request_budget={budget}"]
+    assert choose_request_budget(loaded, ["pangu.read_latency_s.p99"]) == budget
 
 
 def test_a_higher_percentile_gets_more_requests(tmp_path: Path) -> None:
     writes = {"kind": "write", "file_size": "4KiB", "arrival": {"kind": "poisson", "rate": "1/s"}}
     loaded = load(_create_request(tmp_path, load=[_create_reads("4/s"), writes]).scenario, lint=False)
-    assert list_budget_settings(loaded, ["a.p50", "b.p99"]) == ["pangu.request_budget=100000"]
-    assert list_budget_settings(loaded, ["a.p50", "b.p999"]) == [f"pangu.request_budget={100 * 5 * 1000}"]
+    assert choose_request_budget(loaded, ["a.p50", "b.p99"]) == 100 * 5 * 100
+    assert choose_request_budget(loaded, ["a.p50", "b.p999"]) == 100 * 5 * 1000
 
 
 @pytest.mark.slow

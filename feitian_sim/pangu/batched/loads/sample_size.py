@@ -26,7 +26,7 @@ _MIN_FOR_P99 = 100 * _MIN_TAIL
 _MIN_FOR_P999 = 1000 * _MIN_TAIL
 #: The standard errors of a percentile's rank that its confidence interval spans on each side.
 _STANDARD_ERRORS = 2
-#: The factor by which an end of that interval may differ from the percentile: the tolerance of ``make assessments``.
+#: The factor by which an end of that interval may differ from the percentile: that of the models against real clusters.
 _MAX_PERCENTILE_FACTOR = 1.5
 
 

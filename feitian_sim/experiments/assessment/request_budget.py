@@ -13,7 +13,7 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.batched_limits import select_simulated_loads
 from feitian_sim.scenario.model import Scenario
 
-_MIN_REQUESTS = 100_000
+_MIN_REQUESTS = 25_000
 #: The requests of the rarer operation above the highest percentile. About a fifth of them fall into the repair.
 _TAIL_REQUESTS = 100
 #: Queues start empty. They fill within so many requests for each disk, or within so many seconds of an open load.
@@ -25,35 +25,24 @@ _REQUESTS_PER_CLIENT = 1_000
 _HEARTBEATS = 12
 
 
-def list_budget_settings(loaded: Loaded, values: Iterable[str]) -> list[str]:
-    """Return the override for enough requests to measure the metric ``values``, such as ``pangu.read_latency_s.p99``.
+def choose_request_budget(loaded: Loaded, values: Iterable[str]) -> int:
+    """Return enough requests for a first attempt at the metric ``values``, such as ``pangu.read_latency_s.p99``.
 
-    The budget never exceeds the default. There is no override without a load, or if the scenario states a budget.
-    """
-    assert loaded.scenario.pangu is not None
-    budget = choose_request_budget(loaded, values)
-    return [] if budget == loaded.scenario.pangu.request_budget else [f"pangu.request_budget={budget}"]
-
-
-def choose_request_budget(loaded: Loaded, values: Iterable[str], *, may_refine: bool = False) -> int:
-    """Return the budget of :func:`list_budget_settings`, or that of the scenario if there is no override.
-
-    With ``may_refine``, it is that of a first attempt, which a refinement brings to at least that size.
+    They never exceed the scenario's budget. If it states one, a refinement reaches at least that.
     """
     scenario = loaded.scenario
     assert scenario.pangu is not None
     default = PanguConfig.model_fields["request_budget"].default
     loads = select_simulated_loads(scenario).values()
     budget = scenario.pangu.request_budget
-    if not loads or (budget != default and not may_refine):
+    if not loads:
         return budget
-    min_count = _MIN_REQUESTS if budget == default else budget
     rates = _sum_arrival_rates(scenario)
     total_rate = sum(rates.values())
     percentile = max((PERCENTILES.get(name.rpartition(".")[2], 0.0) for name in values), default=0.0)
     clients = sum(config.count_clients(scenario.cluster.server_count) or 1 for config in loads if config.arrival is None)
     needs = [
-        min_count / REFINEMENT if may_refine else min_count,
+        _MIN_REQUESTS if budget == default else budget / REFINEMENT,
         _TAIL_REQUESTS / (1 - percentile) / _find_rarest_share(rates),
         min(_REQUESTS_PER_DISK * scenario.cluster.disk_count, _FILLING_S * total_rate),
         _REQUESTS_PER_CLIENT * clients,
