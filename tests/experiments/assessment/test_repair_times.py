@@ -87,10 +87,10 @@ def test_slower_repairs_in_the_table_raise_the_annual_loss(monkeypatch):
     usual = estimate_yearly_risks(design).without_racks.chance.value
     list_losses = design.losses.list_losses
 
-    def list_slower(level):
+    def list_slower(level, weights=None):
         return {
             name: replace(loss, curve=tuple((3 * time_s, missing) for time_s, missing in loss.curve))
-            for name, loss in list_losses(level).items()
+            for name, loss in list_losses(level, weights).items()
         }
 
     monkeypatch.setattr(design.losses, "list_losses", list_slower)

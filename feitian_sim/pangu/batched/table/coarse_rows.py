@@ -20,8 +20,9 @@ _MIN_PIECES = 60_000
 #: up to 6 %, but the second by 14 % if the repair is not even.
 _UNEVEN_RATIO = 1 / 4
 _EVEN_RATIO = 1 / 16
-#: Fewer rows would save no time.
+#: Fewer rows would save no time. More than the second number load the racks of 5,000 machines no more evenly.
 _MIN_REPAIR_ROWS = 800
+_MAX_REPAIR_ROWS = 16_000
 #: A repair is even if no server holds more than this multiple of the mean bytes.
 _MAX_EVEN_FACTOR = 1.25
 #: The rows that show how a policy spreads the pieces.
@@ -36,11 +37,6 @@ def count_coarse_pieces(config: PanguConfig, cluster: ClusterConfig, policy: Pla
     # A split adds at most as many rows as the table has.
     of_split = count_repair_rows(config, cluster) * config.scheme.width
     return multiply_pieces(config, cluster, policy, max(_MIN_PIECES, of_disks, of_split))
-
-
-def count_unsplit_pieces(config: PanguConfig, cluster: ClusterConfig, policy: PlacementPolicy) -> int:
-    """Return the size of a table in which each rack has the rows of a whole repair."""
-    return multiply_pieces(config, cluster, policy, count_repair_rows(config, cluster) * len(cluster.rack_names))
 
 
 def shares_racks(layout: Layout) -> bool:
@@ -59,4 +55,5 @@ def count_coarse_rows(layout: Layout, repair_rows: int) -> int:
     held_bytes = np.bincount(layout.server_of, layout.used_bytes)
     has_equal_servers = held_bytes.max() <= _MAX_EVEN_FACTOR * held_bytes[held_bytes > 0].mean()
     is_even = has_equal_servers and is_scattered(layout) and not layout.policy.repairs_in_rack
-    return max(round(repair_rows * (_EVEN_RATIO if is_even else _UNEVEN_RATIO)), min(repair_rows, _MIN_REPAIR_ROWS))
+    rows = min(round(repair_rows * (_EVEN_RATIO if is_even else _UNEVEN_RATIO)), _MAX_REPAIR_ROWS)
+    return max(rows, min(repair_rows, _MIN_REPAIR_ROWS))
