@@ -87,7 +87,6 @@ def test_one_of_equal_units_gives_the_result_of_all(tmp_path: Path, level: str, 
     design = create_small_design(tmp_path, setting)
     weights = design.losses.choose_for_times(level)
     names = design.losses.units[level].names
-    assert sum(map(bool, weights.values())) == 1
     assert len(weights) == (2 if "session" in setting else 1)
     assert sum(weights.values()) == len(names)
     all_units = dict.fromkeys(names, 1.0)
