@@ -58,12 +58,12 @@ def test_a_sweep_keeps_the_names_of_its_points(axis, names, tmp_path):
 
 @pytest.mark.slow
 def test_an_assessment_keeps_the_names_of_its_designs(tmp_path):
-    results = feitian_sim.assess(CELL | {"variants": build_variants(NUMBERS)}, quick=True, output=tmp_path)
+    results = feitian_sim.assess(CELL | {"variants": build_variants(NUMBERS)}, quick=True, survey=True, output=tmp_path)
     assert list(results.table) == list(results.layouts.index) == NUMBERS
     assert results.summary["design"].unique().tolist() == results.summary["variant"].unique().tolist() == NUMBERS
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_durability_keeps_the_names_of_its_variants(tmp_path):
     faults = [{"kind": "disk-fail", "rate": "30%/year", "target": {"role": "pangu.chunkserver", "mode": "all"}}]
     scenario = CELL | {"duration": "30d", "faults": faults, "variants": build_variants(NUMBERS)}

@@ -94,7 +94,7 @@ def test_mistakes_in_a_dict_name_their_key(change: dict[str, Any], message: str)
         feitian_sim.run(CELL | change)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_keeps_order_and_duplicates_and_reports_failed_points() -> None:
     points = pd.DataFrame({TIMEOUT: [35, 20.1234567891234, 20, 35, 25], "pangu.replicas": [3, 2, 2.5, 3, np.nan]})
     with pytest.warns(RuntimeWarning, match=r"1 of 5 points failed.*point 2: .*pangu\.replicas"):
@@ -159,7 +159,7 @@ def test_objects_are_copied_and_errors_name_their_line() -> None:
 @pytest.mark.slow
 def test_assess_answers_as_the_command_does(capsys: pytest.CaptureFixture[str]) -> None:
     Path("cell.yaml").write_text(json.dumps(CELL))
-    found = feitian_sim.assess(CELL, {"pangu.placement": pd.Series(["random", "rack-spread"])}, quick=True)
+    found = feitian_sim.assess(CELL, {"pangu.placement": pd.Series(["random", "rack-spread"])}, quick=True, survey=True)
     assert invoke(["assess", "cell.yaml", "--quick", "--vary", "pangu.placement=random,rack-spread"]) == 0
     assert " ".join(capsys.readouterr().out.split()).startswith(" ".join(found.answer.split()))
     assert found.layouts.loc["rack-spread", "rack_apart_ratio"] == 1
@@ -179,7 +179,7 @@ def test_results_display_their_answer_first_and_escape_text() -> None:
         assert "<table" in again._repr_html_()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_check_finds_a_planted_bug_in_a_dict() -> None:
     scenario, original = {"extends": REPOSITORY / "scenarios/check/three.yaml"}, ReplicaContext.send_durable
 

@@ -25,7 +25,7 @@ _NUWA = _CHECKS / "nuwa.yaml"
 _NOOPS = next(mutant for mutant in MUTANTS if mutant.id == "NW-03")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[str]):
     assert (
         invoke(["check", str(_NUWA), "--seed", "40", "--seeds", "16", "--double", "1", "--json", "-q"]) == ExitCode.DONE
@@ -38,7 +38,7 @@ def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[s
     assert reported["reached"]["two members led at one time"] > 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     with planted(_NOOPS) as ran:
         seeds = ["--seed", "4", "--seeds", "4"]
@@ -86,7 +86,7 @@ def test_a_trial_is_the_same_from_its_file():
     assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_trial_that_is_cut_short_is_the_same_from_its_file():
     """With drawn ties, a stop for a sample changes the order of later events."""
     from feitian_sim.experiments.check.failure_scenario import format_scenario

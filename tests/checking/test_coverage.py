@@ -67,7 +67,7 @@ def test_times_and_seeds_are_summed():
     assert "paxos.Accept" not in found.list_unexercised("messages")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
     options = ["-n", "2", "--coverage", "--double", "0", "--no-shrink", "-q"]
     assert invoke(["check", str(_NUWA), str(_CHECKS / "calls.yaml"), *options, "--json"]) == ExitCode.DONE

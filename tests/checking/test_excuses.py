@@ -224,7 +224,7 @@ def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_livenes
     assert recoverable.explain_rejection()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_reports_count_the_excuses_of_a_cell_whose_disks_rot(capsys: pytest.CaptureFixture[str]):
     rot = "[{kind: disk-bitrot, every: 10ms, until: 1s, target: {role: pangu.chunkserver, mode: one}}]"
     scenario = REPOSITORY / "scenarios" / "check" / "damage.yaml"

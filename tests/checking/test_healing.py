@@ -80,7 +80,7 @@ def start_storm(client):
     client._owner.call_later(MILLISECOND // 100, start_storm, client)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("leak", "invariant", "text"),
     [(leak_timers, "RG5", "timers"), (leak_watches, "RG5", "watches"), (start_storm, "G9", "budget")],

@@ -45,7 +45,7 @@ def test_pairs_are_per_process_and_codes_have_no_names_in_them():
     }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_search_ends_with_the_seed_that_exhausts_the_budget(capsys: pytest.CaptureFixture[str]):
     generator = TrialGenerator(load(_NUWA))
     unobserved = [evaluate_trial(generator, generator.draw_trial(seed)) for seed in range(3)]

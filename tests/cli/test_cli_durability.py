@@ -54,7 +54,7 @@ def answer(cell: Path, capsys: pytest.CaptureFixture[str]):
     return run
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: Path):
     findings = LossEstimator(load(cell, LIKELY, runs=130)).reach_verdict().findings
     # Either replica fails, and the other one within the two days.
@@ -110,13 +110,13 @@ def test_too_little_memory_is_said_before_the_faults_are_checked(answer, monkeyp
 
 
 @pytest.mark.slow
-def test_repairs_that_run_most_of_the_time_give_no_figure(answer):
-    # Without the rejection both rare-event methods lie nearly three times below 250 simulated years of such a cell.
+def test_repairs_that_run_most_of_the_time_give_only_a_lower_bound(answer):
+    # Both rare-event methods lie nearly three times below 250 simulated years of such a cell.
     cluster = "cluster={_replace: true, racks: 12, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}"
     faults = f"faults=[{{kind: disk-fail, rate: 3/year, replace_after: 2d, {ALL}}}]"
-    _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REJECTED)
-    assert "failures wait for each other" in reported
-    assert "plain simulation works" in reported
+    document, _ = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s")
+    (variant,) = document["variants"]
+    assert "repairs delay each other" in variant["left_out"]
 
 
 def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
@@ -167,7 +167,7 @@ def test_repairs_without_room_make_the_answer_a_bound(cell: Path):
     assert "repairs are stuck" in LossEstimator(load(cell, settings, runs=2)).reach_verdict().answer.left_out
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_machine_that_never_returns_loses_its_data(answer):
     lost, crashed = (
         answer("--set", f"faults=[{{kind: {kind}, name: gone, rate: 10%/year, {ALL}}}]")[0]["variants"][0]
@@ -188,7 +188,7 @@ def test_notes_mention_a_small_dataset_and_no_rack_to_spare(cell: Path):
     assert "no spare failure domain" in tight
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_target_names_the_cheapest_first(cell: Path):
     vary = {"pangu.redundancy": ["replicas-2", "replicas-3", "rs-4-2"]}
     found = feitian_sim.durability(cell, vary, target=8, output=cell.parent, runs=2, figures=True)

@@ -37,7 +37,7 @@ def cell(tmp_path: Path) -> Path:
     return tmp_path / "cell.yaml"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsys):
     whole, calls, original = durability(cell, **OPTIONS, output=cell.parent / "whole").document, [], task.assess_variant
 
@@ -62,7 +62,7 @@ def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsy
     assert read_status(Path(folder)).state == "finished"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_workers_give_the_same_study(cell: Path, capsys):
     call = ["durability", str(cell), "--vary", "pangu.replicas=2,3", "-o", str(cell.parent), "--json", "--no-figures"]
     assert invoke([*call, "--target", "6", "-j", "2"]) == ExitCode.DONE

@@ -124,7 +124,7 @@ def test_work_continues_after_its_reader_has_left(stream: str, monkeypatch: pyte
         assert run_and_report_errors(work, debug=False) == ExitCode.FAILED
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_closed_pipe_is_harmless() -> None:
     command = f"{sys.executable} -m feitian_sim schema | head -1; exit ${{PIPESTATUS[0]}}"
     done = subprocess.run(["bash", "-c", command], capture_output=True, text=True, check=False)

@@ -106,7 +106,7 @@ def test_a_full_disk_while_writing_is_exit_code_2_and_leaves_nothing(queue: Path
     assert list((queue.parent / "out").iterdir()) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGINT, 130)])
 def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, number: int, code: int) -> None:
     out = queue.parent / "out"

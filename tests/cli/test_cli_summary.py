@@ -119,7 +119,7 @@ def test_a_failed_expectation_suggests_why(incident: Path, capsys: pytest.Captur
     assert capsys.readouterr().out.splitlines()[-1].startswith("Explain   feitian why")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("rack", "has_election"), [("r3", True), ("r0", False)])
 def test_the_tour_stalls_until_detection_with_or_without_an_election(
     rack: str, has_election: bool, tmp_path: Path, capsys: pytest.CaptureFixture[str]

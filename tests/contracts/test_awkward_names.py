@@ -125,7 +125,7 @@ def test_the_monitor_places_a_subject_by_any_name():
     assert place_of("Rack #1/switch") == "Rack #1"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.rendered
 @pytest.mark.filterwarnings("ignore:Glyph")
 @pytest.mark.parametrize("seed", range(2))
@@ -168,7 +168,7 @@ def test_awkward_names_reach_every_output_unchanged(seed, tmp_path, capsys):
     }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_console_tells_the_story_of_a_machine_with_any_name(tmp_path):
     cluster = draw_cluster(2)
     folder = feitian_sim.run(cluster.scenario, output=tmp_path, baseline=False).directory
@@ -198,7 +198,7 @@ def test_a_trigger_finds_the_machine_that_a_fact_names():
     assert [*started.target] == [cluster.crashed] * 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_assessment_loses_a_rack_with_any_name():
     cluster = draw_cluster(4)
     keys = {key: cluster.scenario[key] for key in ("name", "duration", "cluster", "pangu")}

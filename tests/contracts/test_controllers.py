@@ -72,7 +72,7 @@ def test_a_machine_behind_full_ones_is_not_drawn_more_often() -> None:
     assert counts == pytest.approx({0: 1000, 1: 1000, 90: 1000}, abs=100)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_autoscaler_is_stable_under_constant_load() -> None:
     """5.4 busy cores need 4.5 instances. Noise adds one or two; the highest recommendation of 5 minutes keeps them."""
     result = run("ace-autoscaler-flaps")
@@ -95,7 +95,7 @@ def warnings(*overrides: str) -> str:
     return "\n".join(map(str, load(MODELS / "dayu-blind-gates.yaml", overrides).warnings))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_blind_gates_are_reported_and_the_damage_is_counted() -> None:
     """All 4 x 2 machines run a chunk server, and no gate stops the release."""
     assert "shennong.rules" in warnings()
@@ -126,7 +126,7 @@ def canaries(result: RunResult) -> list[str]:
     return [batch["machines"] for batch in batches]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dead_machine_is_not_the_canary() -> None:
     """A live canary fails half of its calls, so the release reaches the three masters and one chunk server."""
     result = run("dayu-dead-canary")

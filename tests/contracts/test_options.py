@@ -331,7 +331,7 @@ def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue,
     assert " ".join(capsys.readouterr().out.split()).count("kuafu.retry.attempts has no effect") == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_assess_warns_of_an_axis_that_cannot_change_a_layout(file, capsys, tmp_path):
     assert (
         invoke(

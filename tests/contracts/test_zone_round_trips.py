@@ -109,7 +109,7 @@ check: {{profile: none}}
     assert zones == {(zone,) * 3}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_round_trips_of_the_other_services():
     """The counts are derived in docs/how-to/survive-a-zone-outage.md. That of ODPS is measured, not derived."""
     body = """

@@ -118,7 +118,7 @@ def test_d7_a_release_that_does_not_start_goes_back_or_no_further(on_alarm: str,
     assert len(run.versions("pangu.chunkserver")) == 15
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_p4_files_are_served_while_every_process_of_pangu_is_replaced() -> None:
     more = _orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}")
     load = "load: [{kind: write, name: w, file_size: 16MiB, arrival: {kind: poisson, rate: 4/s}}]"

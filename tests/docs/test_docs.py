@@ -162,7 +162,7 @@ def test_examples_parse_and_lint(page: Path) -> None:
     follow(page, simulate=False)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.usefixtures("_empty_folder")
 @pytest.mark.parametrize(
     "page",

@@ -187,7 +187,7 @@ def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     assert not build_metric_table((PANGU,)).find("hardware.busiest_rds_member_ratio")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("method", ["plain", "counting", "biasing"])
 def test_durability_names_slow_detection_and_no_wait_of_running_copies(method: str, tmp_path: Path) -> None:
     """96 replicas take 96 x 3.2 s / 2 = 155 s on two slots, far less than a heartbeat timeout of 15 minutes."""

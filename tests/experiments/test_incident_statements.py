@@ -43,7 +43,7 @@ def test_a_percentile_is_a_bound_with_few_requests_and_missing_where_none_succee
     assert curve.is_bound[:-1].tolist() == [False, True, False, False, True]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sampled_run_shows_its_stall_and_its_sampling_error():
     loaded = load(CASES / "stall-before-detection.yaml")
     result = build(loaded).run()

@@ -108,7 +108,7 @@ def test_two_days_of_training_take_53_hours():
     assert mean_s / 60 == pytest.approx(compute_daly_time(2880, interval=20, cost=0, restart=5.5, mtbf=150), rel=0.025)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("interval_minutes", [8, 120])
 def test_the_time_of_a_gang_follows_dalys_formula(interval_minutes, tmp_path):
     """On both sides of Young's optimum, 35 min. Each run has over 1,000 failures."""

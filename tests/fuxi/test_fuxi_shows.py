@@ -12,6 +12,7 @@ import feitian_sim
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.release
 @pytest.mark.data("alibaba2018_hour", "trace_counts")
 def test_every_job_of_the_real_half_hour_is_accounted_for(data_dir: Path, scenarios: Path, tmp_path: Path) -> None:
     """Rows are those of STATS.json, kept and dropped together; jobs are finished, failed or still running."""
@@ -27,6 +28,7 @@ def test_every_job_of_the_real_half_hour_is_accounted_for(data_dir: Path, scenar
     assert metrics["fuxi.jobs_offered_count"] == ended + metrics["fuxi.jobs_running_count"]
 
 
+@pytest.mark.release
 def test_nothing_that_runs_is_started_again_because_the_fuxi_master_dies(scenarios: Path, tmp_path: Path) -> None:
     """One failover, no rerun, no lost job; the time until it grants again is reported."""
     shorter = {"duration": "2m", "warmup": "20s", "faults[0].at": "50s"}
@@ -36,6 +38,7 @@ def test_nothing_that_runs_is_started_again_because_the_fuxi_master_dies(scenari
     assert 1 < done.metrics["fuxi.failover_s.max"] < 30
 
 
+@pytest.mark.release
 def test_backup_instances_shorten_a_job_on_slow_machines(scenarios: Path, tmp_path: Path) -> None:
     """With backups the job is done sooner in every run, and the intervals of both lie apart."""
     times: dict[str, list[float]] = {}

@@ -82,6 +82,7 @@ def test_no_read_ends_while_all_proxies_are_paused() -> None:
     assert (reads.end_s - reads.start_s)[reads.start_s > 25].max() < 0.1
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("process", "state"), [("fuxi.worker of ots", "partitions unavailable"), ("ecs.host of shop", "VM down")]
 )

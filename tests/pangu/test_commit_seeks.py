@@ -115,7 +115,7 @@ def test_the_utilisation_of_a_load_names_the_commits(model: str):
     assert "pangu.commit_seeks" in usages["disk"].keys
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_preset_predicts_a_real_backfill_on_hard_disks(model: str):
     path = Path(__file__).parents[1] / "data" / "testbed" / "ceph-backfill-on-hard-disks.yaml"
     # The reads are costly to simulate, and take only 2 % of the disks' time.

@@ -26,7 +26,7 @@ def test_other_settings_of_the_log_keep_its_device_and_the_resolved_scenario_kee
     assert not load_text(shared.format_resolved_yaml()).scenario.pangu.log.nvram
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("settings", "bytes_per_s"), [([], 879e6), (["pangu.log.nvram=false"], 592e6)])
 def test_only_a_log_that_shares_a_disk_slows_writes(settings: list[str], bytes_per_s: float):
     """Ten large disks take 44 % of the replicas, which bounds writes at 10 x 100 MB/s / 0.44 / 2 = 1,140 MB/s."""

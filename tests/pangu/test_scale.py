@@ -43,7 +43,7 @@ def test_p1_a_large_dataset_is_placed_in_one_step_and_held_in_arrays():
     assert sum(column.nbytes for column in columns if column.strides != (0,)) / chunks <= 25
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_p5_twice_the_servers_carry_twice_the_bytes(scenarios: Path):
     """Linear between 40 and 80 servers: within a tenth, as the paper's word is."""
     carried = {}

@@ -63,7 +63,7 @@ def violations(drawing: Drawing) -> list[str]:
     return [f"{drawing.name}: {text}" for text in found]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_path: Path) -> None:
     (tmp_path / "cell.yaml").write_text(CELL, encoding="utf-8")
     options = ["--vary=pangu.replicas=2,3", "--runs=2", "--no-figures", "-q", "-o", str(tmp_path)]

@@ -70,7 +70,7 @@ def test_fonts_are_embedded_as_truetype(drawings: dict[str, Drawing]) -> None:
     assert b"<text" not in drawings["redundancy"].render_image("svg")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
     paths = render(one_run, formats=("svg",))
     assert sorted(path.name for path in paths) == sorted(f"{name}.{end}" for name in OF_PANGU for end in ("svg", "csv"))

@@ -198,6 +198,7 @@ def test_an_assertion_in_a_handler_ends_a_run_like_an_invariant(scenario: Path, 
     assert "cannot hear" in screen
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("think", ["100ms", "2ms"])
 def test_the_commands_of_a_failed_check_work(scenario: Path, think: str, capsys: pytest.CaptureFixture[str]):
     settings = ["load[0].checks=true", f"load[0].think={think}", "duration=3s", "check={faults_until: 1s, converge: 1s}"]

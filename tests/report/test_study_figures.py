@@ -81,7 +81,7 @@ def test_the_main_figure_has_the_summary_that_varies_and_the_workloads_results(t
     assert {axes.get_ylim()[0] for axes in drawing.axes if axes.get_yscale() == "linear"} == {0}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_two_runs_have_no_bands_and_no_quantity_is_shown_twice(tmp_path: Path):
     scenario = {
         "name": "repair",
@@ -175,7 +175,7 @@ def test_faults_are_marked_with_the_variants_that_have_them(tmp_path: Path):
     assert [[line.label for line in panel.lines] for panel in record.panels] == [["early", "late", "never"]]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("command", ["sweep", "compare"])
 def test_a_study_leads_with_its_values_and_its_figures_fit(tmp_path: Path, command: str):
     scenario = QUEUE | crash("4s") | {"variants": CORES, "sweep": {MEAN: ["50ms", "2s"]} if command == "sweep" else {}}
@@ -206,7 +206,7 @@ def test_the_states_name_their_variants_even_without_a_panel_of_lines(tmp_path: 
     assert "workloads" not in drawing.caption
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(tmp_path: Path):
     """A killed process is restarted at once. A machine without power is noticed only when its lease ends.
 

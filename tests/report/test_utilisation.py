@@ -169,7 +169,7 @@ def test_copies_that_fail_are_not_blamed_on_a_dispatch_cost_of_zero():
     assert "pangu.repair.dispatch_cost" not in list_shown_keys(result, "repair")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_slots_that_bind_beside_heavy_traffic_come_first():
     case = TEST_DATA / "statements" / "limit-omits-binding-slots.yaml"
     narrow, wide = (build(load(case, [f"pangu.repair.per_cluster={slots}"])).run() for slots in (10, 20))

@@ -117,7 +117,7 @@ class Screen:
                 rows = self.groups.setdefault(label, {})
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("system", SWEEPS)
 def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: Path, capsys) -> None:
     screen = Screen(tmp_path, capsys, SWEEPS[system])
@@ -147,7 +147,7 @@ def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: 
         assert short == 0 < long
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_of_hot_keys_states_the_rate_once(tmp_path: Path, capsys) -> None:
     """Ordered keys go to one of four workers, which writes two rows at a time in 50 ms."""
     scenario = {
@@ -183,7 +183,7 @@ def test_repeated_alarms_are_not_called_equal(tmp_path: Path, capsys) -> None:
     assert "do not differ" not in screen.text
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("count", [12, 13])
 def test_many_variants_have_blocks_or_else_their_extremes(count: int, tmp_path: Path, capsys) -> None:
     scenario = {**BATCHED, "sweep": {"pangu.drain.rate": [f"{rate}MB/s" for rate in range(5, 5 + count)]}}
@@ -198,7 +198,7 @@ def test_many_variants_have_blocks_or_else_their_extremes(count: int, tmp_path: 
     assert times_s == sorted(times_s, reverse=True)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_sampled_counts_are_rounded_and_marked(tmp_path: Path, capsys) -> None:
     load = {**READS, "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": "50/s"}}
     scenario = {**BATCHED, "load": [load], "sweep": {"pangu.request_budget": [10_000, 100_000]}}

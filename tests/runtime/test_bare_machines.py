@@ -92,7 +92,7 @@ def alarms(platform: Platform) -> list[tuple[str, str]]:
     return list(zip(fired["rule"], fired["subject"], strict=True)) if fired else []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_platform_comes_up_on_bare_machines() -> None:
     """Clients look for it from the start. Then files and objects are written and read, a job runs, and monitoring
     reports what fails, but not what is yet to be installed."""

@@ -55,7 +55,7 @@ def test_lint_imports_the_subsystem_that_a_scenario_adds(tmp_path: Path) -> None
     assert {name.split(".")[1] for name in modules} == {"fuxi"}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_run_of_pangu_with_figures_imports_no_other_subsystem(tmp_path: Path) -> None:
     modules = _imported(tmp_path, SCENARIO, "run")
     assert "matplotlib" in modules

@@ -69,7 +69,7 @@ def test_jobs_share_a_container_but_not_a_ulimit(limit: MemoryLimit, jobs: int, 
 
 
 @linux_only
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_the_measured_peak_is_accepted_and_a_third_of_it_is_not(model: str, large: Path, limit_memory):
     text = LARGE.replace("batched", model).replace("20PB", "400TB").replace("100,", "4,").replace("1h", "10s")

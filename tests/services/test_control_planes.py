@@ -60,6 +60,7 @@ def test_every_declared_role_is_paused_killed_and_crashed() -> None:
     assert hit == {(fault, role) for fault in ("pause", "kill", "crash") for role in list_declared_roles()}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("fault", "process"),
     [
@@ -80,6 +81,7 @@ def test_an_outage_that_the_screen_misses_is_found(monkeypatch: pytest.MonkeyPat
     assert list(check_outage_is_shown(cell, run_temporary(cell)))
 
 
+@pytest.mark.release
 def test_an_elision_that_ignores_proxies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Endpoint, "_has_fault", lambda endpoint: endpoint.owner.paused)
     cell = find_cell("kill", "kuafu.proxy beside pangu.master as leader")

@@ -56,6 +56,7 @@ def goodput_per_s(ended: dict[str, np.ndarray], from_s: int = 180, to_s: int = 2
     )
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("cure", "recovers"), [("threads: 2", False), ("client: {retry_budget: 10%}", True), (SHED, True)]
 )
@@ -74,11 +75,13 @@ def pages(keys: str, budget: str = "100%", routers: int = 3) -> dict[str, np.nda
     return ended
 
 
+@pytest.mark.release
 def test_an_application_recovers_only_with_a_retry_budget() -> None:
     assert goodput_per_s(pages("threads: 500")) == 0
     assert goodput_per_s(pages("threads: 500", budget="10%")) > 0.85 * 9
 
 
+@pytest.mark.release
 def test_shedding_in_the_instances_prevents_the_storm() -> None:
     """Six routers send an instance with two threads 2.4 s of work, so that its queue outlasts an attempt."""
     storm = pages("threads: 2", routers=6)

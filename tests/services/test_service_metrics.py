@@ -45,7 +45,7 @@ def is_bound(value: float, expected: float) -> bool:
 # ECS
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_stuck_disks_are_a_stall_of_each_instance() -> None:
     """Ten stalls of 479 to 480 s, plus the time in which chunk servers register and clients retry."""
     _, found = run("ecs-disks-stuck")

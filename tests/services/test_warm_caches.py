@@ -70,7 +70,7 @@ def is_rising(result) -> bool:
     return any("is still rising" in warning for warning in result.warnings)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_table_that_fits_never_misses_and_a_cold_start_warns():
     warm, cold = (run_table(f"cache: 1GiB, cold_start: {value}", "uniform", 6) for value in ("false", "true"))
     assert (measure_misses(warm, "ots"), is_rising(warm)) == (0, False)
@@ -78,7 +78,7 @@ def test_a_table_that_fits_never_misses_and_a_cold_start_warns():
     assert (measure_misses(cold, "ots"), is_rising(cold)) == (pytest.approx(0.67, abs=0.03), True)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("distribution", ["zipfian", "latest"])
 def test_the_first_reads_of_a_table_miss_as_often_as_those_after_a_long_run(distribution):
     warm, cold = run_table("cache: 32MiB", distribution, 3), run_table("cache: 32MiB, cold_start: true", distribution, 12)
@@ -110,7 +110,7 @@ def test_a_block_cache_is_cold_after_a_crash(monkeypatch):
     assert sum(length > 125_000 for length in lengths) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_first_transactions_miss_as_often_as_those_after_a_long_run():
     warm, cold = run_database("buffer: 24MiB", 5), run_database("buffer: 24MiB, cold_start: true", 20)
     assert is_rising(run_database("buffer: 1GiB, cold_start: true", 8))

@@ -105,7 +105,7 @@ def published(data_dir: Path, kind: str, name: str) -> tuple[Any, dict[str, Any]
     return reading, json.loads((data_dir / "STATS.json").read_text(encoding="utf-8"))[name]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.data("azure_vm_v1", "trace_counts")
 def test_the_azure_trace_has_the_published_counts(data_dir: Path) -> None:
     """Machines, CPUs, span and those that ran at the end."""

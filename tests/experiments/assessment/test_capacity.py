@@ -54,6 +54,7 @@ def list_cells(table: DesignTable) -> dict[str, dict[str, Cell]]:
     }
 
 
+@pytest.mark.release
 def test_a_code_on_as_many_hosts_has_a_capacity_and_a_price(tmp_path: Path) -> None:
     """Case code-on-as-many-hosts: 1,200 GB x 85 % hold 680 GB as 4+2, and half of that if one of two disks is lost.
 
@@ -104,6 +105,7 @@ def test_a_design_that_cannot_hold_the_data_has_a_capacity_and_is_not_chosen(tmp
     assert table.chosen == ("large",)
 
 
+@pytest.mark.release
 def test_a_design_without_zones_loses_its_data_with_the_zone_of_the_table(tmp_path: Path) -> None:
     """With clients, on unequal hardware. Only four zones leave a place for the third replica of a lost one."""
     scenario = create_scenario(machines=1, disks=1, capacity_gb=10, data_gb=3, spread=None)
@@ -139,6 +141,7 @@ def draw_designs(seed: int) -> tuple[Node, dict[str, Node]]:
     return scenario, variants
 
 
+@pytest.mark.release
 def test_no_value_of_a_random_cluster_depends_on_the_order_of_the_columns(tmp_path: Path) -> None:
     table = assess_both_ways(tmp_path, *draw_designs(seed=1))
     assert len({cells[USABLE].is_comparable for cells in list_cells(table).values()}) == 2

@@ -191,7 +191,7 @@ def test_a_named_row_adds_the_incident_that_it_needs(tmp_path: Path) -> None:
         kind.prepare(StudyRequest(params=kind, scenario=_write(tmp_path)))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_file_is_compared_at_its_fill_limit(tmp_path: Path, monkeypatch, capsys) -> None:
     """Without a rack, five disks of 20 GB hold three replicas of at most 23.3 GB, or two of 35 GB, at 70 %."""
     variants = {"two": {"pangu.replicas": 2}, "three": {}, "seven": {"pangu.replicas": 7}}

@@ -106,7 +106,7 @@ def test_hdfs_matches_the_closed_form_with_lost_racks(faults: str, rack_rate: fl
         assert chance > 100 * estimate_yearly_risks(create_design()).total.chance.value
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "settings",
     [
@@ -148,7 +148,7 @@ def test_one_rack_loses_only_against_a_design_that_counts_racks(tmp_path: Path, 
     assert ("0.1 % a year" in screen and "machine_loss_probability" in screen) != all(qualified)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("preset", "cluster"), [("ceph", "{racks: 1, machines_per_rack: 6}"), ("hdfs", "{racks: 6}")], ids=["ceph", "hdfs"]
 )

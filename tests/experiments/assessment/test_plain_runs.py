@@ -49,6 +49,7 @@ def measure_write_rate(loaded: Loaded, *settings: str) -> float:
     return observe(loaded, 0, [*_MINUTE, *settings]).record.metrics["pangu.write_bytes_per_s"]
 
 
+@pytest.mark.release
 def test_writers_get_the_throughput_and_the_repair_time_of_a_run(tmp_path: Path) -> None:
     """The explicit model serves 72.8 requests a second. An unsampled run repairs a fiftieth of the data in 11.2 min."""
     loaded = load_writers(tmp_path)
@@ -123,6 +124,7 @@ def test_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_path: 
     assert time_worst_repair({"kind": "read", "read_size": "64kB", "clients": 12}) == pytest.approx(idle_s, rel=0.1)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("placement", "racks", "disks"), [("node-group", 30, 1), ("hdfs", 60, 4)])
 def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
     tmp_path: Path, placement: str, racks: int, disks: int
@@ -142,6 +144,7 @@ def test_the_few_partners_of_a_node_group_are_not_crowded_by_chance(tmp_path: Pa
     assert weighted_s == pytest.approx(single_s, rel=0.04)
 
 
+@pytest.mark.release
 def test_the_only_target_in_a_rack_of_two_machines_is_not_crowded_by_chance(tmp_path: Path) -> None:
     cluster = {"racks": 60, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "8TB"}}}
     pangu = {"placement": "hdfs", "dataset": {"fill": "60%"}, "heartbeat": {"timeout": "10s"}}
@@ -196,6 +199,7 @@ def test_the_few_small_files_of_a_steady_load_spread_as_all_its_files_would(tmp_
     assert steady_rate == pytest.approx(measure_write_rate(loaded), rel=0.1)
 
 
+@pytest.mark.release
 def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> None:
     """Writes go to the servers whose next copy has not arrived. With all requests, the repair takes 820 to 880 s."""
     kinds = [{"name": "old", "racks": 10}, {"name": "new", "racks": 2, "machine": {"disks": 2}}]
@@ -209,6 +213,7 @@ def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> 
     assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
 
 
+@pytest.mark.release
 def test_the_copies_of_heavy_rows_arrive_in_steps_even_if_all_writes_are_simulated(tmp_path: Path) -> None:
     """Writes crowd the servers whose next chunk has not arrived. Evenly spread writes slowed the repair by 30 %."""
     cluster = {"racks": 8, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "480GB"}}}
@@ -230,6 +235,7 @@ def observe_repair_beside_writers(folder: Path, *, clients: int, placement: str 
     return observe(loaded, 0, [loss, "duration=5min", "baseline=false"]).record
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("clients", "explicit_s"), [(3, 65), (6, 88), (8, 109)])
 def test_single_copies_do_not_fill_all_servers_in_lockstep(tmp_path: Path, clients: int, explicit_s: float) -> None:
     """In lockstep no server lags, so the writes spread evenly and slowed the repair by 28 to 44 %."""
@@ -237,6 +243,7 @@ def test_single_copies_do_not_fill_all_servers_in_lockstep(tmp_path: Path, clien
     assert record.metrics["pangu.time_at_risk_s"] == pytest.approx(explicit_s, rel=0.12)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("clients", "placement", "is_warned"), [(12, "pangu", True), (6, "pangu", False), (12, "random", False)]
 )
@@ -248,6 +255,7 @@ def test_a_run_warns_about_a_repair_beside_saturating_writes(
     assert any(each.code == "saturating-writes" for each in diagnostics) == is_warned
 
 
+@pytest.mark.release
 def test_the_copies_of_heavy_rows_arrive_as_irregularly_as_single_ones(tmp_path: Path) -> None:
     """With single chunks and all requests, the repair takes 204 to 216 s. Regular arrivals gave a median of 232 s."""
     cluster = {"racks": 10, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "480GB"}}}
@@ -271,6 +279,7 @@ def test_closed_loads_slow_each_other_in_the_mean_load(tmp_path: Path) -> None:
     assert apart_s == pytest.approx(together_s, rel=0.03)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("placement", "read_size", "rate"),
     [
@@ -326,6 +335,7 @@ def test_the_few_units_that_are_lost_under_copysets_include_the_one_that_needs_m
         assert max(fill.ratio for fill in fills) == pytest.approx(worst_ratio, rel=0.015)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("placement", "writes", "is_withheld"),
     [
@@ -386,6 +396,7 @@ def load_overloading_writes(folder: Path, request_budget: int) -> Loaded:
     return load_scenario(folder, cluster, pangu, reads, writes)
 
 
+@pytest.mark.release
 def test_a_run_withholds_the_time_of_a_repair_beside_a_shortened_backlog(tmp_path: Path) -> None:
     loss = "faults=[{kind: machine-loss, at: 60s, target: {rack: r0, mode: all}}]"
     done = observe(load_overloading_writes(tmp_path, 20_000), 0, [loss, "duration=20min", "baseline=false"])
@@ -393,6 +404,7 @@ def test_a_run_withholds_the_time_of_a_repair_beside_a_shortened_backlog(tmp_pat
     assert "pangu.repair_write_latency_s.p99" not in done.record.metrics
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("max_pieces", "is_withheld"), [(1_200, True), (10**9, False)])
 def test_heavy_rows_do_not_give_the_p99_of_writes_that_pile_up_beside_a_repair(
     tmp_path: Path, max_pieces: int, is_withheld: bool

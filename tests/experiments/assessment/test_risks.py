@@ -154,7 +154,7 @@ def test_three_replicas_on_equal_machines_match_closed_forms(placement: str):
     assert outage.chance.value * outage.size_bytes.value == pytest.approx(20e12 * 0.01**3, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_copyset_risk_does_not_depend_on_one_simulated_year():
     """One outage a year, and 24 copysets: 24 x 0.01^3. In 0.4.0, these seeds differed by a factor of 19."""
     faults = f"faults=[{DISKS}, {{rate: 1/year, correlated: true, {OUTAGE}}}]"
@@ -228,7 +228,7 @@ def test_durability_shows_a_hundredfold_difference_and_names_no_winner(tmp_path:
     assert not any(words in screen for words in ("do not differ", "most durable", "cheapest"))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_durability_has_the_rows_of_compare_and_prints_no_unreadable_time(tmp_path: Path, capsys):
     """Under hdfs, a dark rack and any other machine hold all replicas of some chunks."""
     restarts = f"{{kind: machine-crash, rate: 3/year, duration: 8m, {ALL}}}"

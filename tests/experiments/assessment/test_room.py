@@ -228,6 +228,7 @@ def test_the_loss_of_one_of_three_machines_is_exact(code: str, tolerated: int) -
     assert (survival[1].lost_ratio > 0.1) if not tolerated else (survival[1].lost_ratio == 0)
 
 
+@pytest.mark.release
 def test_a_rebalancer_adds_capacity_and_the_limit_says_so() -> None:
     """Seven of eight machines hold 1.4 TB x (85 % - 2 %) / 3."""
     cluster = create_cluster(8, capacity_gb=100)

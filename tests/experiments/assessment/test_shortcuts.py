@@ -201,6 +201,7 @@ def test_the_run_with_clients_loses_the_worst_unit_and_gives_the_utilisation(
     assert (utilisation.resource, utilisation.ratio) == (alone.resource, pytest.approx(alone.ratio, abs=0.03))
 
 
+@pytest.mark.release
 def test_the_small_table_of_a_policy_in_python_gives_the_results_of_a_large_one(tmp_path: Path) -> None:
     """Of the 35 sets of three racks, 7 are neighbours. Each of the others needs one move."""
     settings = "cluster.racks=7", "cluster.machines_per_rack=1", "cluster.machine.disks=4"

@@ -71,7 +71,7 @@ def test_a_failed_repair_is_stated(tmp_path: Path):
     assert (float(row["b"]), row["note"]) == (80, "a: lower bound, not repaired (no room)")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     """A fast repair takes bandwidth from a closed loop of readers, but too briefly to show in the mean of a run."""
     loss = {"kind": "machine-loss", "at": "2s"}
@@ -101,7 +101,7 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
         results.plot("throughput", condition="r6")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Path):
     """A request that arrives when the primary fails waits for most of its session."""
     scenario = {

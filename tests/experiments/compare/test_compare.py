@@ -169,7 +169,7 @@ def test_variants_meet_the_same_chance_whatever_carries_them_out(queue: Path, tm
     assert "definition" in row
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     """A difference under common random numbers has an interval at least three times narrower than without."""
     axes = {"pangu.placement": ("rack-spread", "random")}
@@ -191,7 +191,7 @@ def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     assert theirs.high - theirs.low > 3 * (ours.high - ours.low)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "emptiest.py").write_text(EMPTIEST, encoding="utf-8")
     vary = "--vary=pangu.placement=rack-spread,emptiest.py:Emptiest"
@@ -262,7 +262,7 @@ def test_bad_questions_are_rejected(queue: Path, tmp_path: Path, capsys: pytest.
     assert not list((tmp_path / "out").glob("*")) if (tmp_path / "out").exists() else True
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_assess_continues_after_a_policy_that_fails_and_names_it(cell: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "full.py").write_text(
         "from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy\n\n\n"
@@ -296,7 +296,7 @@ def test_assess_continues_after_a_policy_that_fails_and_names_it(cell: Path, cap
     assert "the dataset cannot be placed" in capsys.readouterr().err
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.CaptureFixture[str]):
     cell.write_text(f"{CELL}sweep: {{pangu.placement: [rack-spread, copyset]}}\n", encoding="utf-8")
     assert (
@@ -310,7 +310,7 @@ def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.
     assert [point.label for point in study.points] == ["random"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_no_spare_rack_is_said_before_anything_is_run(cell: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     vary = "--vary=pangu.placement=rack-spread,hdfs"
     arguments = [str(cell), vary, "--set=cluster.racks=3", "--runs=1", "-o", str(tmp_path / "out"), "-q", "--no-figures"]

@@ -154,7 +154,7 @@ def test_growth_starts_from_the_listed_fill_of_each_disk(tmp_path: Path, placeme
         reload(growth, "operations[0].target.rack=r99")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_runs_last_until_the_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     # As if the requests delayed the end.
     monkeypatch.setattr(observed, "choose_window_s", lambda expected_s: 0.7 * expected_s)

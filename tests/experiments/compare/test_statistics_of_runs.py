@@ -120,7 +120,7 @@ def compare_times(**times_s: Sequence[float]) -> Comparison:
     return replace(build_comparison(records, list(times_s), "a", index_units(list_declared_metrics())), objective=TIME)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_runs_without_a_repair_count_in_the_mean():
     screen = show("compare", RARE_REPAIRS, "--runs", "6")
     assert re.search(r"Repair read amplification [\d.]+ \(3 of 6 runs\) ~ 6 \(2 of 6 runs\)", screen)
@@ -133,7 +133,7 @@ def test_runs_without_a_repair_count_in_the_mean():
     assert [cell["runs"] for cell in repair_time["variants"].values()] == [6, 6]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_total_is_zero_in_the_results_but_adds_no_row_and_meets_no_expectation():
     results = feitian_sim.run(write_scenario(f"{QUIET}expect: ['{WRITTEN} < 1GB']"), runs=2)
     assert results.metrics[WRITTEN] == 0

@@ -112,7 +112,7 @@ def test_a_sweep_shows_each_expectation_at_each_point(tmp_path: Path, capsys: py
     assert [(row["axes"]["pangu.replicas"], row["ok"]) for row in rows] == [("2", False), ("3", False)]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
     """In full, rs-9-3 reads 200 GB * 12/9 / 16 * 9 = 150 GB, four times the 37.5 GB of replicas. The run ends earlier."""
     settings = ["--set=pangu.dataset.bytes=200GB", "--set=load[0].arrival.rate=1/min"]
@@ -241,7 +241,7 @@ def test_no_output_gives_advice_without_a_requirement(
         assert not ADVICE.search(re.sub(r"(?s)<(script|style).*?</\1>", "", text))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_backups_do_not_count_against_backups(tmp_path: Path) -> None:
     """On the slow machine an instance takes 10 x 40 s. Its backup starts after some 80 s, and takes 40 s."""
     path = STATEMENTS / "backups-count-against-backups.yaml"

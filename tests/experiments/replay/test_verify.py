@@ -98,6 +98,7 @@ def _list_unnoticed_changes(original: Path, copy: Path, tried: set[tuple[str, ..
                 yield f"{name}: {change.__name__}"
 
 
+@pytest.mark.release
 def test_every_file_and_every_entry_is_compared(queue: Path, tmp_path: Path) -> None:
     tried: set[tuple[str, ...]] = set()
     for kind, options in (("run", {"events": "lines"}), ("sweep", {"axes": AXES})):

@@ -67,7 +67,7 @@ def test_results_do_not_depend_on_the_flush_size(tmp_path: Path, monkeypatch: py
     assert found[0] == found[1] == found[2]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("setting", ["tables.FLUSH_FACTS = 50", "single_run._FLUSH_EVERY_S = 0"])
 def test_a_killed_run_leaves_the_start_of_its_tables(setting: str, tmp_path: Path) -> None:
     scenario = SCENARIO | {"duration": "10s"}
@@ -147,7 +147,7 @@ def _peak_bytes(work: Callable[[], object]) -> int:
         tracemalloc.stop()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("text", "kind"), [(READS, "pangu.operation"), (TABLE_READS, "ots.operation")], ids=["pangu", "ots"]
 )

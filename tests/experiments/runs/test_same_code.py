@@ -69,7 +69,7 @@ def test_the_other_package_would_be_noticed(beside: Path) -> None:
     assert (beside / "feitian_sim" / "imported").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("code", "arguments"),
     [
@@ -90,7 +90,7 @@ def test_no_process_takes_the_package_of_the_current_directory(
     assert not (beside / "feitian_sim" / "imported").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["local", "dask"])
 def test_a_script_without_a_guard_runs_once(queue: Path, tmp_path: Path, engine: str):
     """``multiprocessing`` imports the program of the parent in each worker: a study would start again in each."""
@@ -104,7 +104,7 @@ feitian_sim.compare(sys.argv[1], {"cluster.machine.cores": [1, 2]}, runs=2, jobs
     assert "Traceback" not in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_restarted_dask_worker_does_not_run_the_script(tmp_path: Path):
     script = """\
 from distributed import Client

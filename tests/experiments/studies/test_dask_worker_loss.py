@@ -54,7 +54,7 @@ def _digests(output: Path) -> dict[str, str]:
     return runs | {"study": json.loads((study / "manifest.json").read_text(encoding="utf-8"))["digest"]}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_killed_worker_changes_no_digest(client: Client, tmp_path: Path):
     scenario = tmp_path / "study.yaml"
     local = tmp_path / "local"

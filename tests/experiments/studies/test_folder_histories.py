@@ -158,7 +158,7 @@ class FolderHistory(RuleBasedStateMachine):
         assert self.user_contents <= {path.read_bytes() for path in self.output.rglob("*") if path.is_file()}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_no_history_loses_a_file_or_gives_a_stale_result() -> None:
     assert _run_fresh("data", 1) != _run_fresh("data", 2)
     run_state_machine_as_test(FolderHistory, settings=settings(max_examples=3, stateful_step_count=25, derandomize=True))

@@ -90,9 +90,9 @@ CASES = {
     ),
     "assess": Case(
         CELL + f"show: [{USABLE}]\nfuxi: {{}}\n",
-        f"assess --vary pangu.replicas=1,2 --incidents disk --quick --baseline 2 --objective {USABLE}",
+        f"assess --vary pangu.replicas=1,2 --incidents disk --quick --all --baseline 2 --objective {USABLE}",
         lambda path, **more: feitian_sim.assess(
-            path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, baseline="2", objective=USABLE, **more
+            path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, survey=True, baseline="2", objective=USABLE, **more
         ),
         "",
     ),
@@ -229,7 +229,7 @@ def test_a_signal_while_a_result_is_written_keeps_it(
     assert [run_folder.is_intact(run) for run in list_run_folders(kept)] == [True]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["local", "dask"])
 def test_workers_resume_to_the_same_result(engine: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     site = Site("compare", tmp_path, capsys)

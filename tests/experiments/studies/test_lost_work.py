@@ -65,7 +65,7 @@ def forge(folder: Path, name: str, change: Any) -> None:
     (folder / "manifest.json").write_text(json.dumps(manifest | {"files": hash_files(folder)}))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_api_warns_of_a_swept_key_without_effect(tmp_path: Path) -> None:
     axes = {"pangu.lease": ["10s", "100s"]}
     for call in (
@@ -164,7 +164,7 @@ def test_a_changed_verdict_or_metric_is_found(queue: Path, tmp_path: Path) -> No
         assert verify(copy).changed_files == (name,)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_resumed_comparison_reaches_its_precision(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (path := tmp_path / "precision.yaml").write_text(PRECISION)
     whole = compare(path, precision=0.2, of=MEAN, output=tmp_path / "whole")

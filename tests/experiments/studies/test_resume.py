@@ -221,7 +221,7 @@ def test_only_what_belongs_together_is_taken_up(queue: Path, tmp_path: Path):
         read_status(tmp_path / "empty")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_dask_workers_with_other_code_are_rejected(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr("feitian_sim.experiments.runs.executors.compute_source_hash", lambda: "that of another version")
     with pytest.raises(EnvironmentFailure, match="another feitian_sim than this process"):

@@ -59,7 +59,7 @@ def test_a_thread_waits_until_the_lock_is_released(
     assert capsys.readouterr().err.count("one simulation at a time") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dask_worker_with_four_threads_gives_the_local_results(
     reads: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -67,7 +67,7 @@ def test_a_point_is_the_run_that_its_values_would_give_alone(queue: Path, tmp_pa
 
 
 @pytest.mark.rendered
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_is_verified_and_drawn_again(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     axes = ["--set", "cluster.machine.cores=1,2"]
     assert invoke(["sweep", str(queue), *axes, "-o", str(tmp_path), "-q", "--runs", "2"]) == ExitCode.DONE
@@ -116,7 +116,7 @@ def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_draws_the_summary_and_the_workloads(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     document = ruamel.yaml.YAML(typ="safe").load(queue)
     document["expect"] = ["workloads.request_response_s.p99 < 1h", "faults.injected_count == 0"]

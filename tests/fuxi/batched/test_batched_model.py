@@ -153,7 +153,7 @@ def test_every_instance_of_random_jobs_succeeds_once_and_all_resources_return(se
         assert result.tables.read_column("fuxi.queue", "instances_running")[-1] == 0, seed
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_waves_give_what_job_masters_give(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     def measure_s() -> np.ndarray:
         runs = (simulate(draw_scenario(seed, tmp_path), "batched") for seed in range(15))

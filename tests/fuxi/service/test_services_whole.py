@@ -57,7 +57,7 @@ def _cut_off(harness: ServiceHarness, machine: str) -> int:
     return harness.datacenter.network.partition([[cut], others])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("seconds", [5, 17, 25, 60])
 def test_a_machine_that_is_cut_off_stops_serving_before_another_starts(seconds: int) -> None:
     """By its own clock; and what comes back has nothing, and is used or stopped."""
@@ -178,7 +178,7 @@ def test_a_later_service_master_waits_only_so_long_for_a_machine_that_is_silent(
     assert started[1] - started[0] == pytest.approx(10 - 4)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     """Every key has one owner all the time, and what was one worker's is shared at the end."""
     hot = {"split_above": "300/s", "move_above": "450/s"}
@@ -194,7 +194,7 @@ def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     assert harness.owners.whole()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_machine_that_is_disabled_gives_its_partitions_away_before_its_workers_end() -> None:
     """Nothing is ever unserved for longer than a move takes."""
     harness = ServiceHarness()

@@ -149,7 +149,7 @@ def test_the_simulated_share_is_measured_and_said():
     assert describe_sampling([{}]) == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_batched_run_has_its_summary_figures_and_console(tmp_path, capsys):
     scenario = {
         "name": "windows",
@@ -185,7 +185,7 @@ def test_why_says_that_binned_requests_cannot_be_traced(tmp_path):
         FactLookup(tmp_path).request("web:3")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("arrival", ["clients: 40", "arrival: {kind: poisson, rate: 300/s}"])
 def test_a_request_that_meets_a_fault_in_a_later_window_is_placed_at_that_fault(arrival):
     """Before the fault, a second of a window stands for minutes. No read takes a second unless it meets the dead rack."""

@@ -55,7 +55,7 @@ pangu:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "workloads",
     [
@@ -75,7 +75,7 @@ def test_the_repair_beside_the_predicted_load_takes_as_long_as_beside_all_reques
     assert predicted.at_risk_s == pytest.approx(run.record.metrics[AT_RISK], rel=0.1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("settings", "workload"),
     [

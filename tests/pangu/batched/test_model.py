@@ -82,7 +82,7 @@ REPAIRS = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("case", "limits", "tolerance"),
     [
@@ -132,7 +132,7 @@ def test_every_missing_piece_of_a_chunk_counts_from_the_detection(pangu, delay_s
     assert batched == pytest.approx(explicit, rel=0.1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("scheme", ["replicas-3", pytest.param("rs-4-2", marks=RELEASE)])
 def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(scheme):
     cluster = {"racks": 9, "machines_per_rack": 4, "zones": 3, "machine": {"disks": 2}}
@@ -508,7 +508,7 @@ def test_millions_of_recovery_times_keep_their_statistics():
     assert STATISTICS["count"](found) == 100_000_300
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_estimate_counts_the_repairs_of_a_batched_run():
     crashes = {
         "kind": "machine-crash",

@@ -126,6 +126,7 @@ def test_a_lone_write_takes_as_long_as_in_the_explicit_model():
     assert batched["pangu.write_latency_s.p50"] == pytest.approx(explicit["pangu.write_latency_s.p50"], rel=0.05)
 
 
+@pytest.mark.release
 def test_clients_slow_a_repair_in_windows_and_in_durability_runs_and_are_named_as_its_limit():
     pangu, time = {"heartbeat": {"timeout": "10s"}}, "pangu.chunk_repair_after_detection_s.max"
     given = {"faults": [LOSS], "duration": "600s"}

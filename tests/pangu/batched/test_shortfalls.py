@@ -252,7 +252,7 @@ def test_a_small_sample_withholds_only_the_tail():
     assert "pangu.write_latency_s.p99" not in metrics
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("factor", [1, 2])
 def test_a_saturated_disk_is_a_result_and_one_beyond_its_capacity_a_shortfall(monkeypatch, factor):
     account = RequestHardware.account

@@ -169,6 +169,7 @@ def test_three_hosts_lose_data_when_a_second_fails_before_the_first_is_replaced(
         assert finding.losses.incidents.value == pytest.approx(0.96 * 0.6 * 0.1 * 30 / 365, rel=0.1)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scheme", "disk"), [("rs-4-2", "100GB"), ("rs-4-2", "850MB")], ids=["room-for-a-zone", "no-room"]
 )

@@ -39,7 +39,7 @@ def test_coded_writes_continue_without_one_of_twelve_disks():
     assert metrics["pangu.write_latency_s.max"] < 1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_a_code_on_one_server_costs_each_disk_an_access_per_write(model: str):
     """20 accesses a second of 8.5 to 17 ms. Without NVRAM, one disk also syncs the master's log twice per write."""

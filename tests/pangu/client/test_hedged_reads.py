@@ -266,7 +266,7 @@ def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
     assert sum(fact["disk_bytes"] > 0 for fact in facts) == 4
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_tied_reads_lower_the_tail_beside_a_repair_with_few_extra_disk_reads(scenarios, tmp_path):
     def metrics(tie):
         overrides = {"runs": "1", "sweep": "{}", "duration": "45s", "pangu.client.tie": tie}

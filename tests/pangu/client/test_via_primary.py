@@ -54,7 +54,7 @@ def test_a_forwarded_write_is_written_once_to_each_replica(model: str):
     assert metrics["hardware.disk_write_bytes"] == pytest.approx(4 * 3 * 6 * MIB, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @MODELS
 def test_one_server_serves_all_reads_of_a_chunk(model: str):
     """Three replicas would serve 36 MB/s."""

@@ -45,6 +45,7 @@ def losses(path: Path, *settings: str) -> Losses:
     return verdict.answer.losses
 
 
+@pytest.mark.release
 def test_seven_hosts_lose_data_when_four_wait_for_their_replacement():
     """C(7,3) p^3 (1-p)^4 * 4 * 0.1/year = 7.3e-6 a year with p = 0.00815, and half of the 40 TB each time."""
     found = losses(SEVEN_HOSTS)
@@ -92,6 +93,7 @@ def test_a_calculator_assumes_spares():
     assert found.incidents.value == pytest.approx(3.8e-13, rel=0.15)
 
 
+@pytest.mark.release
 def test_blocked_repair_matches_plain_simulation_where_incidents_come_in_clusters():
     """While a host is out, each of several disk failures loses data. They count once in P(any loss)."""
     hosts, disks = (
@@ -104,6 +106,7 @@ def test_blocked_repair_matches_plain_simulation_where_incidents_come_in_cluster
     assert plain.hazard.low < biased.hazard.value < plain.hazard.high < biased.incidents.value
 
 
+@pytest.mark.release
 def test_twelve_hosts_lose_data_while_they_are_replaced_and_refilled():
     """A host is out for 30 days and refilled in 6,700 * 3,550 s / 2 = 137 days: T = 0.457 years in all.
 

@@ -78,7 +78,7 @@ def test_weighted_rows_give_the_durability_of_single_chunks(placement: str, redu
     assert weighted[2] == pytest.approx(single[2], rel=0.1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_interval_of_a_nearly_certain_loss_reaches_the_value_of_single_chunks():
     """Neighbouring servers share their chunks, so some bursts endanger many more than others."""
     scenario = """

@@ -47,6 +47,7 @@ def test_the_default_carries_twice_what_loads_and_servers_allow(settings: list[s
     assert load_text(loaded.format_resolved_yaml()).scenario.cluster.client_config.machines == machines
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", [pytest.param("explicit", marks=pytest.mark.slow), "batched"])
 def test_coded_writes_are_limited_by_the_disks(model: str):
     """Four client machines would allow 4 x 1.25 GB/s / 1.5; the disks allow 10.8 GB/s / 1.5, less their seeks."""

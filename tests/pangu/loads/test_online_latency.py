@@ -148,7 +148,7 @@ def test_the_scenario_names_the_numbers_of_the_queueing_model(classes: bool, sce
         assert value == pytest.approx(np.quantile(expected[op], QUANTILES[statistic]), rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("classes", [True, False])
 def test_small_requests_beside_a_repair_wait_as_in_the_queueing_model(
     classes: bool, scenarios: Path, tmp_path: Path

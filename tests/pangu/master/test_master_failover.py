@@ -51,7 +51,7 @@ def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_
     assert len(ready["time_s"]) == (2 if master == "r0/m0" else 1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_replaced() -> None:
     fault = "{kind: network-partition, at: 15s, duration: 30s, split: one, target: {leader: pangu.master}}"
     platform = build(load_text(CELL.format(seed=0, fault=fault), overrides=["duration=50s"]))
@@ -113,7 +113,7 @@ def test_a_master_that_does_not_know_all_servers_yet_is_not_woken_for_a_delayed_
     assert all(wake_ns > due_ns for wake_ns in wakes_ns)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_appends_do_not_wait_for_a_replica_that_died_with_the_master() -> None:
     """On four machines, three chunks in four have a replica beside the active master."""
     text = CELL.format(seed=1, fault="{kind: machine-crash, at: 15s, target: {leader: pangu.master}}")

@@ -101,7 +101,7 @@ def test_p6_lazy_fills_the_new_servers_with_what_is_written():
     assert placed <= {harness.machines.machine(name).index for name in NEW}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_p6_balancing_keeps_its_bandwidth_and_slots():
     harness = half_full(rebalance={"kind": "greedy", "bandwidth": "20MB/s", "per_server": 2, "per_cluster": 7})
     grow(harness, until_s=1800)

@@ -26,6 +26,7 @@ def measure_copies_s(name: str, *settings: str, run: int = 0) -> float:
     return duration_s
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_the_seed_decides_the_order_of_equally_urgent_groups(model: str) -> None:
     """With one order, all runs were within 1 s. Twelve orders that were imposed on version 0.6.0 gave 74 to 90 s."""
@@ -34,6 +35,7 @@ def test_the_seed_decides_the_order_of_equally_urgent_groups(model: str) -> None
     assert 74 <= statistics.fmean(durations_s) <= 90
 
 
+@pytest.mark.release
 def test_reads_during_a_repair_are_slower_than_under_wpq() -> None:
     """The p99 was 983 ms, and 635 ms under WPQ. Traffic classes gave 528 ms."""
     runs = [simulate("reads", *AT_ONCE, run=run) for run in range(2)]

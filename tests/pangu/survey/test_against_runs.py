@@ -60,6 +60,7 @@ def test_a_rebalanced_run_reaches_the_limit_at_the_usable_capacity(seed: int) ->
     assert metrics["pangu.used_max_disk_ratio"] == pytest.approx(FILL_LIMIT, abs=0.05)
 
 
+@pytest.mark.release
 def test_capacity_counts_the_rebalancer() -> None:
     """Servers stay within 2 points of the mean, 3.2 TB or 2.8 TB without a large rack. The search ends within 1 %."""
     loaded = load(CASES / "capacity-ignores-rebalancer.yaml")

@@ -129,7 +129,7 @@ def test_a_code_on_few_hosts(tmp_path: Path, capsys: pytest.CaptureFixture[str])
     assert max(len(line) for line in lines if str(tmp_path) not in line) <= 100
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_machine_is_rebuilt_within_its_zone() -> None:
     """One replica per zone of five 1 TB machines: 4/5 of the capacity remain, not 14/15. 3.6 TB fill that to 90 %."""
     loaded = _load(

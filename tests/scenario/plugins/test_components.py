@@ -267,7 +267,7 @@ def test_further_replicas_stay_unread_until_the_controller_lowers_their_number(t
     assert (metrics["plugin.dropped_s.count"], metrics["plugin.dropped_s.mean"]) == (4, pytest.approx(50, abs=4))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["batched", "explicit"])
 def test_late_ends_one_instance_after_its_first_minute(model: str) -> None:
     metrics = build(load(EXAMPLES / "late.yaml", [f"fuxi.model={model}"])).run().metrics

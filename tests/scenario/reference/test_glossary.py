@@ -40,7 +40,7 @@ def test_every_key_is_explained_as_text() -> None:
     assert [entry.key for entry in found if len(dict(entry.inside)) < len(entry.inside)] == []
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_fact_policy_fault_load_and_metric_is_explained_as_text() -> None:
     ids = [name for table in CHOICES.values() for name in table]
     names = (*collect_fact_kinds(), *ids, *list_scenario_keys("faults"), *list_scenario_keys("load"))

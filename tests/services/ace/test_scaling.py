@@ -110,13 +110,13 @@ def responses(per_s: float, until_s: float, **application) -> float:
     return sum(took) / len(took)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_router_and_ten_instances_are_a_queue_with_ten_servers():
     """M/M/10 with 8 requests/s: 1.2046 s (Erlang C)."""
     assert responses(8, 1500, instances=10, routing=PATIENT) == pytest.approx(1.2046, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_instances_that_start_for_each_waiting_request_keep_it_as_long_as_published():
     """Gandhi, Harchol-Balter and Adan, "Server farms with setup costs", Performance Evaluation 67(11), 2010: with
     exponential starts of mean 1/a, m requests wait with a probability in proportion to the product of L / (L + l a)."""

@@ -262,7 +262,7 @@ def test_all_pairs_take_hours_and_an_oversized_map_join_fails() -> None:
     assert (row.errors, row.succeeded, row.rate_per_s) == (1, 0, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_eleven_of_31_partitions_are_read_in_equal_parts() -> None:
     """A row stores 92 bytes: the partition column is in the name of its folder."""
     result = run_case("sized-table-has-no-partitions")

@@ -52,7 +52,7 @@ def _own() -> list[str]:
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_queries_answer_as_one_engine_does_while_machines_die(tmp_path: Path) -> None:
     if not (TPC_H.exists() and _GENERATOR.exists()):
         pytest.skip("TPC-H's queries and generator are not there: `make test` brings them")

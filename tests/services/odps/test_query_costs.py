@@ -85,7 +85,7 @@ def _measured(data_dir: Path) -> list[dict[str, Any]]:
     return list(json.loads(gzip.decompress((data_dir / _MEASURED).read_bytes())))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.data("tpch_decima")
 def test_measured_stages_of_tpc_h_run_with_their_times(tmp_path: Path, data_dir: Path) -> None:
     """With cores enough a query takes its longest path, and a start of workers and a decision for each stage of it."""
@@ -112,7 +112,7 @@ def test_measured_stages_of_tpc_h_run_with_their_times(tmp_path: Path, data_dir:
         assert longest_s < ran_s[name] < longest_s + _STAGE_S * stages, name
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.data("tpch_decima")
 def test_the_work_of_tpc_h_is_predicted_at_other_sizes(tmp_path: Path, data_dir: Path) -> None:
     if not _GENERATOR.exists():

@@ -33,7 +33,7 @@ def platform(body: str, duration: str, base_dir: Path = Path()) -> Platform:
     return build(load_text(HEAD.format(duration=duration) + body, base_dir=base_dir))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_objects_are_linearizable_while_servers_and_workers_die() -> None:
     """By the bytes that clients really got. Small objects move between shared files, large ones go up in parts."""
     running = platform(

@@ -36,7 +36,7 @@ expect:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_load_runs_through_the_death_of_a_server(tmp_path):
     """Its reads are repeated elsewhere; of its writes only those in flight at the server may fail. Every error is in the
     table of errors."""

@@ -140,7 +140,7 @@ faults:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_commits_are_replicated_again_after_a_timeout_across_zones() -> None:
     platform = build(load_text(ZONES))
     commits: list[tuple[int, bool]] = []

@@ -36,7 +36,7 @@ def test_the_leader_of_the_agents_stands_for_the_primary():
     assert 6.6 < metrics["rds.failover_s.max"] < 11
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_paused_replica_lags_for_its_pause_and_catches_up_with_its_spare_rate():
     overrides = ["duration=130s", "faults[0].duration=40s", "load[0].start=55s", "load[0].arrival.kind=constant"]
     metrics = build(load(CASES / "read-replica-cannot-be-targeted.yaml", overrides)).run().metrics

@@ -34,7 +34,7 @@ def oltp(harness: RdsHarness, **config: Any) -> OltpClients:
     return load
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_tpcc_gives_12_86_new_orders_a_minute_and_warehouse():
     """Ten terminals a warehouse that key in and think. Published: zedware.github.io; exact with no time for service."""
     harness = RdsHarness(dataset={"kind": "tpcc", "warehouses": 4}, standby=False)

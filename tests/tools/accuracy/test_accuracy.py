@@ -136,7 +136,7 @@ def test_a_wrong_limit_line_is_found(monkeypatch):
     assert list(evaluate(trial_of(READS), ["limit"])) == ["limit: cluster.machine.cores does not limit load"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drain_of_one_disk_at_a_time_is_found(monkeypatch):
     def by_disk(table, server):
         return np.concatenate([table.on_disk(disk) for disk in table.get_server_disks(server)])

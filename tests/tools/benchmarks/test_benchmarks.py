@@ -20,7 +20,7 @@ for part in PARTS:
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_part_can_be_imported():
     repository = REPOSITORY
     done = subprocess.run([sys.executable, "-c", IMPORT_ALL], cwd=repository, capture_output=True, text=True, check=False)

@@ -37,7 +37,7 @@ def test_primaries_that_are_each_others_secondaries_write_at_the_rate_of_the_nic
     assert 2980 / 2 < run.successes_per_s < 2980 * 3 / 2
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_full_chunk_rejects_a_long_queue_of_appenders() -> None:
     case = replace(CASES["append-one-file.defaults"], settings={"pangu.chunk_size": "16MiB", "load[0].limit": 800})
     assert measure(case.create_scenario(800, seed=1), 800).succeeded == 800

@@ -47,7 +47,7 @@ def test_eight_hash_seeds_are_varied() -> None:
     assert sum(variation.name.startswith("PYTHONHASHSEED=") for variation in variations()) == 8
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_short_run_uses_compiled_code_where_that_is_varied(scenarios: Path) -> None:
     scenario = str(scenarios / "pangu" / "corruption.yaml")
     plain = observe(Variation("plain"), scenario, ("duration=2s",))

@@ -190,7 +190,7 @@ def test_every_node_class_and_argument_of_sqlglot_is_listed_or_rejected() -> Non
                 check_syntax(node)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_listed_function_can_be_called() -> None:
     """A name on the list is useless if sqlglot builds a node for it that is not on the list."""
     special = {
@@ -316,7 +316,7 @@ def tables_for(text: str, values: pa.Array) -> dict[str, pa.Table]:
 VALUES = (pa.array(["2024-01-02", None]), pa.array([1, 2]), pa.array([["a"], []]))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_hive_statements_of_sqlglot() -> None:
     file = SQLGLOT / "tests/dialects/test_hive.py"
     if not file.exists():
