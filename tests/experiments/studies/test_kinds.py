@@ -92,7 +92,8 @@ CASES = {
         CELL + f"show: [{USABLE}]\nfuxi: {{}}\n",
         f"assess --vary pangu.replicas=1,2 --incidents disk --quick --all --baseline 2 --objective {USABLE}",
         lambda path, **more: feitian_sim.assess(
-            path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, survey=True, baseline="2", objective=USABLE, **more
+            path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, survey=True, baseline="2", objective=USABLE,
+            **more,
         ),
         "",
     ),
