@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -29,6 +30,7 @@ from feitian_sim.experiments.studies.study import Study, expand_axes
 from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
+from feitian_sim.scenario.platform import refinement
 from feitian_sim.scenario.platform.wiring import build
 
 SCENARIO = {
@@ -265,10 +267,11 @@ def test_a_run_is_refined_only_for_what_is_shown(tmp_path: Path, metrics: tuple[
     """A disk has a sixth of the pieces for a short time, so 5,000 requests hold fewer than 500 degraded reads."""
     pangu = {"dataset": {"bytes": "2GB"}, "redundancy": "rs-2-1", "request_budget": 5000, "repair": {"rate": "2MB/s"}}
     design = _create_design(tmp_path, pangu=pangu, load=[_create_reads("30/s")])
-    _measure_clients(design, "disk", *metrics)
-    codes = [diagnostic.code for diagnostic in design.diagnostics]
-    assert ("sample-refined" in codes) == is_refined
-    assert "shortfall" not in codes
+    with patch.object(refinement, "choose_refined_size", wraps=refinement.choose_refined_size) as choose_refined_size:
+        clients = _measure_clients(design, "disk", *metrics)
+    assert choose_refined_size.called == is_refined
+    assert not clients.withheld
+    assert {"shortfall", "sample-refined"}.isdisjoint(diagnostic.code for diagnostic in design.diagnostics)
 
 
 @pytest.mark.slow
