@@ -67,7 +67,7 @@ def test_a_pod_is_a_job_of_one_instance_with_its_gpus(tmp_path: Path) -> None:
     assert reading.account.balanced()
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.data("alibaba_openb2023")
 def test_real_pods_run_on_a_fifth_of_their_machines_in_proportion(data_dir: Path, tmp_path: Path) -> None:
     """A fifth of the pods on every fifth machine: every row is accounted for, and machines are equally full to

@@ -55,7 +55,7 @@ def recount(cell: FuxiCell) -> tuple[int | None, int, int, int]:
     return wanted, planned, max(held, known) - ending, held - ending
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_incremental_usage_equals_a_recount_under_faults():
     platform = build(load_text(SCENARIO))
     cell = platform.cell(FuxiCell)

@@ -41,7 +41,7 @@ def test_an_overloaded_server_answers_as_many_reads_as_its_threads_receive(model
     assert metrics["pangu.read_bytes_per_s"] / 4096 == pytest.approx(1000 * threads, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_both_models_agree_on_the_wait_for_busy_threads():
     """Two threads at 70 %: the queue is M/D/1 with 0.5 ms, which waits 0.58 ms."""
     for model in ("explicit", "batched"):

@@ -184,7 +184,7 @@ def test_a_dataset_needs_a_size_or_a_fill(tmp_path):
         loaded(tmp_path, "pangu: {dataset: {file_size: 1GB}}", "rack\nA\nB\nC\n")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_whole_platform_runs_on_own_names_and_uneven_racks(tmp_path):
     racks = {"A": ("east", 3), "b.1": ("east", 1), "C": ("west", 4), "D": ("north", 1), "pod-7": ("north", 2)}
     rows = [f"{rack.lower()}-d{n}.net,{zone},{rack}" for rack, (zone, size) in racks.items() for n in range(size)]

@@ -358,7 +358,7 @@ def test_compiled_or_not_the_flows_end_at_the_same_nanosecond():
     assert sum(how == "done" for ended, *_ in ends[:5] for _, how in ended.values()) > 100
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.data("flow_oracle")
 def test_the_oracle_light_is_met_to_a_microsecond(data_dir: Path):
     def rows(name: str) -> list[dict[str, str]]:

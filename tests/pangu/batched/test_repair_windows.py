@@ -39,6 +39,7 @@ def test_a_window_of_a_long_repair_holds_the_requests_of_at_least_half_a_copy(lo
     assert window_requests > rate_per_s * FASTEST_COPY_S / 2 > 10
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("load", LOADS)
 def test_long_windows_give_the_repair_and_the_latencies_of_all_requests(load):
     whole, windowed = (

@@ -35,12 +35,14 @@ def measure_mean(metric: str, case: str, *settings: str, seeds: int = 2) -> floa
     return fmean(run(case, *settings, f"seed={seed}").metrics[metric] for seed in range(1, seeds + 1))
 
 
+@pytest.mark.release
 def test_repair_gets_what_open_reads_leave_of_the_uplinks():
     metrics = run("repair-and-reads-exceed-uplinks").metrics
     bound_s = metrics["pangu.repaired_bytes"] / (9 * 1.25e9 - 4000 * 2**20)
     assert 0.99 * bound_s < metrics[REPAIR_S] < 1.1 * bound_s
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("readers", [16, 48])
 def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
     """A reader has the weight of four copies, of which 192 run. The readers start after the detection."""
@@ -88,6 +90,7 @@ def test_backfills_beside_writes_take_as_long_as_in_ceph(model: str):
     assert repaired_bytes == pytest.approx(371e6, rel=0.02)
 
 
+@pytest.mark.release
 def test_repair_on_loaded_disks_takes_as_long_in_both_models():
     explicit_s = run("repair-on-loaded-disks", "pangu.model=explicit").metrics[REPAIR_S]
     assert run("repair-on-loaded-disks").metrics[REPAIR_S] == pytest.approx(explicit_s, rel=0.12)
@@ -108,6 +111,7 @@ def run_repair_beside_small_reads(model: str, reads_per_s: int) -> Run:
     )
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("reads_per_s", [40, 80, 160])
 def test_disks_are_as_busy_in_both_models_during_a_repair_beside_small_reads(reads_per_s: int):
     """The head returns to a copy after each read that interrupts it."""
@@ -120,6 +124,7 @@ def test_disks_are_as_busy_in_both_models_during_a_repair_beside_small_reads(rea
     assert batched_ratio == pytest.approx(explicit_ratio, rel=0.06)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("reads_per_s", [80, 160])
 def test_small_reads_slow_a_repair_as_much_in_both_models(reads_per_s: int):
     """At 80 reads a second, the returns of the head decide the stalls. At 160, the time of the stages in turn does."""
@@ -130,6 +135,7 @@ def test_small_reads_slow_a_repair_as_much_in_both_models(reads_per_s: int):
     assert batched_rate == pytest.approx(explicit_rate, rel=0.1)
 
 
+@pytest.mark.release
 def test_small_reads_stall_a_pipeline_of_background_writes_as_much_in_both_models():
     reads = "{kind: read, read_size: 64KiB, arrival: {kind: poisson, rate: 100/s}}"
     writes = "{kind: write, file_size: 64MiB, clients: 1, class: background}"
@@ -139,6 +145,7 @@ def test_small_reads_stall_a_pipeline_of_background_writes_as_much_in_both_model
     assert run("repair-on-loaded-disks", *settings).metrics[metric] == pytest.approx(explicit_s, rel=0.1)
 
 
+@pytest.mark.release
 def test_small_writes_wait_as_long_for_copies_that_fill_their_disks():
     """The head returns to a copy between a write and its sync."""
     settings = (
@@ -154,6 +161,7 @@ def test_small_writes_wait_as_long_for_copies_that_fill_their_disks():
     assert run("repair-on-loaded-disks", *settings).metrics[metric] == pytest.approx(explicit_s, rel=0.1)
 
 
+@pytest.mark.release
 def test_cached_locations_send_readers_to_dead_servers_during_the_repair():
     """Each client forgets a timeout after a second, but keeps the locations for a minute."""
     settings = "pangu.client.avoid=1s", "warmup=35s", "duration=55s"
@@ -179,11 +187,13 @@ def test_weights_do_not_lengthen_a_drain():
     assert weighted_s == pytest.approx(single_s, rel=0.1)
 
 
+@pytest.mark.release
 def test_the_loss_of_a_disk_needs_no_finer_rows():
     single_s = run("row-check-false-alarm", UNWEIGHTED).metrics[REPAIR_S]
     assert run("row-check-false-alarm").metrics[REPAIR_S] == pytest.approx(single_s, rel=0.06)
 
 
+@pytest.mark.release
 def test_a_short_repair_in_a_long_run_has_enough_requests():
     """An even share of the budget would give the repair's minute 30 requests."""
     reads = "load=[{kind: read, read_size: 64KiB, arrival: {kind: poisson, rate: 2000/s}}]"
@@ -191,6 +201,7 @@ def test_a_short_repair_in_a_long_run_has_enough_requests():
     assert "pangu.repair_read_latency_s.p99" in metrics
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_placing_by_fill_beats_placing_at_random_for_concurrent_writers(model):
     """The fullest of ten disks ends the job. At random, it gets about a fifth more than its share of 480 chunks."""
@@ -203,10 +214,12 @@ def test_placing_by_fill_beats_placing_at_random_for_concurrent_writers(model):
     assert measure_mean(*study, "pangu.placement=pangu") < measure_mean(*study, "pangu.placement=rack-spread")
 
 
+@pytest.mark.release
 def test_a_late_source_does_not_lengthen_a_rebuild_that_its_target_limits():
     assert measure_mean(REPAIR_S, "late-source-of-a-rebuild") == pytest.approx(68, rel=0.1)
 
 
+@pytest.mark.release
 def test_the_first_rebuilds_of_a_wave_are_stalled_like_the_last():
     """The first rebuilds start on links that have no other copy yet."""
     assert measure_mean(REPAIR_S, "rebuilds-in-one-wave") == pytest.approx(131.7, rel=0.15)
@@ -217,6 +230,7 @@ def test_reads_that_stop_before_the_detection_do_not_slow_the_rebuilds():
     assert measure_mean(REPAIR_S, "rebuilds-in-one-wave", "load[0].stop=4s") == pytest.approx(unloaded_s, rel=0.03)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("start_s", "stop_s"), [(9, 14), (14, 40)])
 def test_running_copies_follow_small_reads_that_stop_or_start(start_s: int, stop_s: int):
     """The copies of 1 GiB start at about 11 s. The models place other chunks, so the delays are compared."""
@@ -235,11 +249,13 @@ def test_running_copies_follow_small_reads_that_stop_or_start(start_s: int, stop
     assert delays_s["batched"] == pytest.approx(delays_s["explicit"], rel=0.1, abs=1)
 
 
+@pytest.mark.release
 def test_a_copy_at_its_rate_limit_cannot_make_up_for_large_reads():
     explicit_s = measure_mean(REPAIR_S, "reads-as-large-as-copies", "pangu.model=explicit")
     assert measure_mean(REPAIR_S, "reads-as-large-as-copies") == pytest.approx(explicit_s, rel=0.15)
 
 
+@pytest.mark.release
 def test_large_replicated_writes_slow_a_repair_as_much_in_both_models():
     """A write waits for all its disks, so its bursts slow a copy less than those of reads (``ClientLoad.read_ratio``)."""
     writers = "load=[{kind: write, file_size: 64MiB, start: 8s, stop: 200s, clients: 16}]"

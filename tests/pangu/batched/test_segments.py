@@ -122,6 +122,7 @@ def count_by_hand(requests, timeline):
     return answers, failures, latencies_s
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("sample_every", ["1s", "1m"])
 @pytest.mark.parametrize("seed", [0, 1, 2, *(pytest.param(seed, marks=pytest.mark.release) for seed in range(3, 10))])
 def test_segments_have_the_counts_and_latencies_of_the_single_requests(singles, seed, sample_every):
