@@ -23,6 +23,15 @@ _PICTURES = REPOSITORY / "results" / "reference"
 _TOUR = REPOSITORY / "scenarios" / "tour.yaml"
 #: The README shows the start of each screen, up to the first paragraph that starts with one of these.
 _FIRST_OMITTED = ("Phases of", "Report ")
+#: The table of designs is printed wider than on any terminal, so that no label wraps.
+_TABLE_WIDTH = 180
+_WIDE_PROGRAM = f"""
+from feitian_sim.cli.main import main
+from feitian_sim.report.formats import terminal
+
+terminal.WIDTH = {_TABLE_WIDTH}
+main()
+"""
 _REPORT_SIZE_PX = {"width": 1400, "height": 1010}
 _CONSOLE_SIZE_PX = {"width": 1440, "height": 720}
 #: The console is shown during the tour's repair.
@@ -69,7 +78,8 @@ def _run_python(arguments: Sequence[str], folder: Path) -> str:
 
 
 def _capture_screen(arguments: Sequence[str], folder: Path) -> str:
-    paragraphs = _run_python(["-m", "feitian_sim", *arguments], folder).strip("\n").split("\n\n")
+    program = ["-c", _WIDE_PROGRAM] if arguments[0] == "assess" else ["-m", "feitian_sim"]
+    paragraphs = _run_python([*program, *arguments], folder).strip("\n").split("\n\n")
     shown = takewhile(lambda paragraph: not paragraph.startswith(_FIRST_OMITTED), paragraphs)
     return "\n\n".join(shown) + "\n"
 
