@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import json
 import math
+from dataclasses import replace
 from itertools import cycle, product
 from pathlib import Path
 from textwrap import dedent
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -14,6 +16,7 @@ from scipy.stats import binom
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.assessment import risks
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions, Missing
 from feitian_sim.experiments.assessment.risks import (
@@ -31,6 +34,7 @@ from feitian_sim.pangu.durability.waits import measure_waits
 from feitian_sim.pangu.placement.policy import mask_all_distinct
 from feitian_sim.pangu.redundancy import Replication, parse_redundancy
 from feitian_sim.scenario import load_text
+from tests.support.design_tables import create_risk
 
 ALL = "target: {role: pangu.chunkserver, mode: all}"
 CELL = """\
@@ -205,6 +209,12 @@ def test_with_weighted_rows_it_is_a_lower_bound_that_meets_no_requirement(tmp_pa
     assert cell["is_lower_bound"]
     assert 0 < cell["value"] < 0.999
     assert "repairs delay each other" in cell["reason"]
+
+
+def test_the_bound_without_lost_racks_is_at_most_that_with_them(monkeypatch: pytest.MonkeyPatch):
+    total, without_racks = (replace(create_risk(chance), left_out="overlap") for chance in (1e-5, 2e-5))
+    monkeypatch.setattr(risks, "_estimate_risk", lambda _: without_racks)
+    assert risks._estimate_without_racks(Mock(), total).chance.value == 1e-5
 
 
 def run_command(folder: Path, capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[str, Path]:
