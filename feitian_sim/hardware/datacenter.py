@@ -87,6 +87,8 @@ class DataCenter:
             self.machines += self._fill(rack, len(self.machines), kinds, [zone] * len(kinds))
         for machine, size_bytes in zip(self.machines, config.initial_used_bytes or (), strict=False):
             machine.initial_bytes = size_bytes
+        for machine, row in zip(self.machines, config.listed_rows, strict=False):
+            machine.is_added = row.is_added
         for machine, fills in zip(self.machines, config.initial_disk_fill, strict=False):
             machine.initial_disk_fill = fills
         #: Machines that run only clients; their indices follow those of the servers.

@@ -61,6 +61,10 @@ class ListedMachine:
     disk_names: tuple[str, ...] = ()
     #: Whether its cell in the column rack is empty. It is then installed alone in a rack that is called like it.
     is_rack_unknown: bool = False
+    #: Whether the row names its rack.
+    is_rack_named: bool = False
+    #: Whether it is one of ``cluster.added``.
+    is_added: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -47,6 +47,7 @@ class Machine:
         "free_memory",
         "index",
         "initial_bytes",
+        "is_added",
         "initial_disk_fill",
         "is_bare",
         "kind",
@@ -105,6 +106,8 @@ class Machine:
         self.is_bare = False
         #: Raw bytes in use at the start, according to the machine list; 0 if it does not say.
         self.initial_bytes = 0
+        #: Whether it is one of ``cluster.added``.
+        self.is_added = False
         #: The used share of each disk at the start; empty unless the dataset follows the list disk by disk.
         self.initial_disk_fill: tuple[float, ...] = ()
         self.powered = True

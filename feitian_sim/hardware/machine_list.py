@@ -234,6 +234,7 @@ def read_machines(path: Path, common: MachineConfig, override: Mapping[str, Any]
                     columns=frozenset(dict(reported)),
                     disk_names=disk_names,
                     is_rack_unknown=cells.get("rack") == "",
+                    is_rack_named=bool(rack),
                 )
             )
         except ValueError as error:

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable
+from dataclasses import replace
 
 import numpy as np
 
 from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.identities import DiskMatch, match_disks
 from feitian_sim.experiments.assessment.model import Migration, Missing
 from feitian_sim.experiments.assessment.overlap import (
     count_earlier_repeats,
@@ -24,10 +26,11 @@ from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.placement.bulk import draw_below
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
+from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.pangu.placement.own_rule import waive_power_domains
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, obeying
 from feitian_sim.pangu.placement.wrapper import PlacementWrapper
-from feitian_sim.pangu.redundancy import Redundancy
+from feitian_sim.pangu.redundancy import Redundancy, is_reencoded
 
 #: The rows of today's table that are examined. The standard error is then below 0.8 % of the stored bytes.
 _SAMPLE_ROWS = BLOCK_ROWS
@@ -37,21 +40,17 @@ _LISTED_ROWS = 1 << 18
 _BLOCK_PAIRS = 1 << 22
 
 
-def is_reencoded(old: Redundancy, new: Redundancy) -> bool:
-    """Return whether all data must be written again to change the scheme."""
-    return old.name != new.name and (old.is_code or new.is_code)
-
-
 def measure_switch(today: Design, other: Design) -> Migration | Missing:
     """Return the bytes to write so that today's data has the layout of ``other``.
 
     - A new code or chunk size writes everything.
-    - To a hashed policy: the pieces whose disk differs for the same keys; for a code, by position.
+    - To a hashed policy: the pieces whose disk differs for the same keys; for a code, by position. Disks that both
+      designs have keep their ids, and groups their upmaps, as when machines join in a run.
     - Otherwise: the fewest pieces after which the data is spread as under the new policy. See :func:`_count_kept`.
     - If that cannot be computed: everything, and at least 100 %, as an upper bound.
 
-    Added replicas count, and so do the pieces on a disk that ``other`` lacks. A disk stays if its machine's name, its
-    number, its capacity and its speed do. Raises ScenarioError if the data of either design cannot be placed.
+    Added replicas count, and so do the pieces on a disk that ``other`` lacks. See :mod:`.identities` for the disks that
+    stay. Raises ScenarioError if the data of either design cannot be placed.
     """
     old = today.refine().runs.layout
     new = other.refine().runs.layout
@@ -61,13 +60,19 @@ def measure_switch(today: Design, other: Design) -> Migration | Missing:
     if is_reencoded(old.scheme, new.scheme) or _get_chunking(today) != _get_chunking(other):
         written_bytes = int(new.used_bytes.sum()) * old.data_bytes // new.data_bytes
         return Migration(written_bytes=written_bytes, written_ratio=written_bytes / stored_bytes)
-    new_numbers = _match_disks(today, other)
-    if _is_placed_alike(today, other, new_numbers):
+    match = match_disks(today.runs.datacenter, other.runs.datacenter)
+    new_numbers = match.kept
+    has_same_policy = _has_same_policy(today, other)
+    has_same_hardware = _has_same_hardware(old, new, new_numbers)
+    if has_same_policy and has_same_hardware:
+        # Data stays even where the policy made an exception.
         return Migration(written_bytes=0, written_ratio=0.0)
+    if not has_same_hardware and not new.policy.computes:
+        new = _even_out(other).refine().runs.layout
     stream = Simulation(today.loaded.scenario.seed, today.run).stream("assessment.switch")
     if new.policy.computes:
-        written_ratio = _measure_hashed_moves(old, new, new_numbers, stream)
-    elif (kept := _count_kept(old, new, new_numbers, stream)) is not None:
+        written_ratio = _measure_hashed_moves(old, new, match, stream)
+    elif (kept := _count_kept(old, new, new_numbers, stream, has_same_policy=has_same_policy)) is not None:
         # The solver's last digits are noise, which would miss a requirement of 0.
         written_ratio = round(max(0.0, new.scheme.width - kept) / old.scheme.width, 6)
     else:
@@ -80,22 +85,17 @@ def _get_chunking(design: Design) -> tuple[int, int]:
     return design.config.chunk_size, design.config.stripe_chunks
 
 
-def _match_disks(today: Design, other: Design) -> Ints:
-    """Return the number that each of today's disks has in ``other``; -1 if it is not there."""
-
-    def list_identities(design: Design) -> list[tuple[object, ...]]:
-        return [
-            (machine.name, machine.up, index, disk.capacity_bytes, disk.config.read_bandwidth, disk.config.seek)
-            for machine in design.runs.datacenter.machines
-            for index, disk in enumerate(machine.disks)
-        ]
-
-    numbers = {identity: number for number, identity in enumerate(list_identities(other))}
-    return np.array([numbers.get(identity, -1) for identity in list_identities(today)], dtype=np.int64)
+def _even_out(design: Design) -> Design:
+    """Return the design in which added machines have their share of the data, also if its list shows them empty."""
+    scenario = design.loaded.scenario
+    cluster = scenario.cluster.with_even_fill()
+    if cluster is scenario.cluster:
+        return design
+    return replace(design, loaded=replace(design.loaded, scenario=scenario.model_copy(update={"cluster": cluster})))
 
 
-def _is_placed_alike(today: Design, other: Design, new_numbers: Ints) -> bool:
-    """Return whether both have one policy on the same disks. Data then stays even where that policy made an exception."""
+def _has_same_policy(today: Design, other: Design) -> bool:
+    """Return whether both place the same pieces by one policy and one rule."""
     old = today.runs.layout
     new = other.runs.layout
     before = today.config
@@ -103,17 +103,20 @@ def _is_placed_alike(today: Design, other: Design, new_numbers: Ints) -> bool:
     old_policy = _unwrap(old.policy)
     new_policy = _unwrap(new.policy)
     has_same_options = type(old_policy) is type(new_policy) and old_policy.model_dump() == new_policy.model_dump()
-    return (
-        (before.placement == after.placement or has_same_options)
-        and (before.spread, old.scheme.name) == (after.spread, new.scheme.name)
-        and _has_same_hardware(old, new, new_numbers)
-    )
+    has_same_rule = (before.spread, old.scheme.name) == (after.spread, new.scheme.name)
+    return has_same_rule and (before.placement == after.placement or has_same_options)
 
 
 def _has_same_hardware(old: Layout, new: Layout, new_numbers: Ints) -> bool:
-    return np.array_equal(new_numbers, np.arange(len(new.server_of))) and all(
-        np.array_equal(getattr(old.view, level), getattr(new.view, level)) for level in ("rack", "power_domain", "zone")
-    )
+    """Return whether both have the same disks in the same failure domains, in any order."""
+    if len(new_numbers) != len(new.server_of) or new_numbers.min() < 0:
+        return False
+    for level in ("rack", "power_domain", "zone"):
+        before = getattr(old.view, level)[old.server_of].tolist()
+        after = getattr(new.view, level)[new.server_of[new_numbers]].tolist()
+        if not len(set(before)) == len(set(after)) == len(set(zip(before, after, strict=True))):
+            return False
+    return True
 
 
 def _unwrap(policy: PlacementPolicy) -> PlacementPolicy:
@@ -141,13 +144,18 @@ def _find_servers(layout: Layout, disks: Ints) -> Ints:
     return servers
 
 
-def _measure_hashed_moves(old: Layout, new: Layout, new_numbers: Ints, stream: Stream) -> float:
+def _measure_hashed_moves(old: Layout, new: Layout, match: DiskMatch, stream: Stream) -> float:
     """Return the share of today's bytes that must be written if the new policy computes the place of each chunk."""
-    groups = _list_disk_groups(new)
+    groups = _follow_groups(old, new, match)
+    if groups is None:
+        groups = _list_disk_groups(new)
+    elif (old_groups := old.policy.disk_groups(old.view)) is not None and len(old_groups) == len(groups):
+        holders = np.append(match.kept, -1)[old_groups]
+        return int(_count_moves(holders, groups, new.scheme).sum()) / old_groups.size
     # A policy that hashes single chunks takes the number of a row as its key.
     rows = np.arange(min(_SAMPLE_ROWS, len(old.disks))) if groups is None else _sample_rows(old, stream)
     old_disks = old.disks[rows].astype(np.int64)
-    disks = new_numbers[old_disks]
+    disks = match.kept[old_disks]
     if groups is None:
         targets = compute_locations(new.policy, new.view, new.scheme.width, len(rows))
         written = _count_moves(_find_servers(new, disks), targets.astype(np.int64), new.scheme)
@@ -155,6 +163,18 @@ def _measure_hashed_moves(old: Layout, new: Layout, new_numbers: Ints, stream: S
         written = _count_moves(disks, groups[_draw_keys(old, old_disks, len(groups), stream)], new.scheme)
     piece_bytes = old.lengths[rows].max(axis=1).astype(np.int64)
     return int((piece_bytes * written).sum()) / (int(piece_bytes.sum()) * old.scheme.width)
+
+
+def _follow_groups(old: Layout, new: Layout, match: DiskMatch) -> Ints | None:
+    """Return the groups that today's become on other hardware; None if it is unchanged, or hashed in another way."""
+    before = _unwrap(old.policy)
+    after = _unwrap(new.policy)
+    if not isinstance(before, HashedGroupsPlacement) or not isinstance(after, HashedGroupsPlacement):
+        return None
+    if _has_same_hardware(old, new, match.kept) and np.array_equal(match.kept, np.arange(len(match.kept))):
+        return None
+    groups = after.follow(before, match.successors)
+    return None if groups is None else groups.astype(np.int64)
 
 
 def _list_disk_groups(layout: Layout) -> Ints | None:
@@ -205,13 +225,14 @@ def _find_nearest(holders: Ints, groups: Ints) -> tuple[Ints, Ints]:
     return nearest, (_find_held(nearest, holders) & (nearest >= 0)).sum(axis=1)
 
 
-def _count_kept(old: Layout, new: Layout, new_numbers: Ints, stream: Stream) -> float | None:
+def _count_kept(old: Layout, new: Layout, new_numbers: Ints, stream: Stream, *, has_same_policy: bool) -> float | None:
     """Return the mean pieces of a row that can stay under a policy that does not hash; None if that is unknown.
 
-    Between policies that scatter their data, only the patterns must change, such as two replicas on one rack. Otherwise
-    each set of holders must get its share of the data. In both cases each kind of disk must get its share too.
+    Between policies that scatter their data, only the patterns must change, such as two replicas on one rack. So it is
+    if only the hardware changes under a built-in policy, which keeps its copysets or cells and adds to them. Otherwise
+    each set of holders must get its share of the data. In all cases each kind of disk must get its share too.
     """
-    if _is_scattered(old) and _is_scattered(new):
+    if _is_built_in(new) and (has_same_policy or (_is_scattered(old) and _is_scattered(new))):
         old_servers = _find_servers(new, new_numbers[old.disks[_sample_rows(old, stream)]])
         new_servers = new.server_of[new.disks[_sample_rows(new, stream)]].astype(np.int64)
         kept = match_patterns(new.view, old_servers, new_servers)
@@ -227,8 +248,9 @@ def _count_kept_by_load(old: Layout, new: Layout, new_numbers: Ints) -> float:
     large. Differences within a kind are chance, and no property of a design.
     """
     is_staying = new_numbers >= 0
-    old_pieces = np.bincount(new_numbers[is_staying], old.held[is_staying], len(new.server_of)) / len(old.disks)
-    new_pieces = new.held / len(new.disks)
+    old_pieces = np.bincount(new_numbers[is_staying], old.held[is_staying], len(new.server_of))
+    old_pieces = old_pieces * old.scheme.width / int(old.held.sum())
+    new_pieces = new.held / int(new.held.sum()) * new.scheme.width
     view = new.view
     is_old = np.isin(np.arange(len(new.server_of)), new_numbers)
     domain_bytes = [np.bincount(domain, view.capacity_bytes)[domain] for domain in (view.rack, view.zone)]
@@ -252,9 +274,9 @@ def _count_kept_in_sets(old: Layout, new: Layout, new_numbers: Ints, stream: Str
         return kept
     if _has_same_hardware(old, new, new_numbers):
         # Scattered data fills the nearest sets evenly. The reverse change moves the same pieces.
-        for scattered, restricted in ((old, new), (new, old)):
+        for scattered, restricted, numbers in ((old, new, new_numbers), (new, old, np.argsort(new_numbers))):
             if _is_scattered(scattered) and _is_built_in(restricted):
-                nearest = _count_nearest(restricted, scattered.disks[_sample_rows(scattered, stream)].astype(np.int64))
+                nearest = _count_nearest(restricted, numbers[scattered.disks[_sample_rows(scattered, stream)]])
                 return None if nearest is None else float(nearest.mean())
     return match_sets(old_sets, new_sets) if old_sets.is_complete != new_sets.is_complete else None
 

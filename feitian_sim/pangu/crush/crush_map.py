@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Set
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import count
 from typing import Literal, NamedTuple
 
 import numpy as np
@@ -112,6 +114,46 @@ class CrushMap:
             buckets[bucket_id] = Bucket(bucket.type, weights)
             lost_weights[bucket_id] = sum(bucket.weights.values()) - sum(weights.values())
         return replace(self, buckets=buckets)
+
+    def inherit_ids(self, previous: CrushMap, successors: Sequence[int]) -> CrushMap:
+        """Return the map in which disks and buckets have the ids that they had in ``previous``, and new ones unused ids.
+
+        ``successors``: the number here of each disk of ``previous``, or -1. A bucket is the earlier one of its type and
+        root with which it shares the most disks.
+        """
+        pairs = zip(previous.device_ids, successors, strict=True)
+        ids = {self.device_ids[disk]: device_id for device_id, disk in pairs if disk >= 0}
+        children = {item for bucket in self.buckets.values() for item in bucket.weights}
+        roots = self.buckets.keys() - children
+        shared: Counter[tuple[int, int]] = Counter()
+        for root in sorted(roots & previous.buckets.keys()):
+            old_paths = {path[-1]: path[1:-1] for path, _ in previous.walk((root,))}
+            for path, _ in self.walk((root,)):
+                by_type = {previous.buckets[item].type: item for item in old_paths.get(ids.get(path[-1], -1), ())}
+                shared.update(
+                    (item, by_type[kind]) for item in path[1:-1] if (kind := self.buckets[item].type) in by_type
+                )
+        ids |= {root: root for root in roots}
+        taken = set(ids.values())
+        for (item, old_item), _ in shared.most_common():
+            if item not in ids and old_item not in taken:
+                ids[item] = old_item
+                taken.add(old_item)
+        own = {*self.buckets, *self._device_numbers}
+        used = {*previous.buckets, *previous.device_ids}
+        free_buckets = count(min(own | used) - 1, -1)
+        free_devices = count(max(own | used) + 1)
+        for item in sorted(own - ids.keys()):
+            ids[item] = item if item not in used else next(free_buckets if item < 0 else free_devices)
+        return replace(
+            self,
+            buckets={
+                ids[bucket_id]: Bucket(bucket.type, {ids[item]: weight for item, weight in bucket.weights.items()})
+                for bucket_id, bucket in self.buckets.items()
+            },
+            device_ids=tuple(ids[device_id] for device_id in self.device_ids),
+            reweights={ids[device_id]: share for device_id, share in self.reweights.items() if device_id in ids},
+        )
 
     def compute_shares(self, pool: Pool) -> Floats:
         """Return the share of the pool's pieces that each disk should hold by its weight and reweight; they sum to 1."""

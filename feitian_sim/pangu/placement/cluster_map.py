@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from copy import copy
 from functools import cached_property
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 import numpy as np
 
@@ -132,8 +134,10 @@ class ClusterMap(ABC):
         self.disk_weight: Ints = self.disks.capacity_bytes * self.with_disks[self.disks.server]
         #: The server of each disk, and of disk -1.
         self.server_of: Ints = np.r_[self.disks.server, -1]
-        #: The disks of the start, followed by the others. A disk's place in it is its id, also after growth.
-        self.order: Ints = np.lexsort((~self.present[self.disks.server], self.disk_weight == 0))
+        ranks = np.stack([_rank_names(view.names), view.is_added, ~self.present])[:, self.disks.server]
+        #: The disks by the names of their servers: first the cluster's own, then added ones, then those that join later.
+        #: A disk's place in it is its id, so neither growth nor the order of a machine list changes an id.
+        self.order: Ints = np.lexsort((*ranks, self.disk_weight == 0))
         self._grown: Base | None = None
         # The mask of usable servers of the last table, as bytes, and that table.
         self._latest: tuple[bytes, GroupTable] | None = None
@@ -187,12 +191,36 @@ class ClusterMap(ABC):
 
     def grow(self, members: Mask) -> Base:
         """Hash all groups again, keep the upmaps of the start that are still legal, and run the balancer."""
-        hashed = self.hash_all(members)
-        disks = self.start.table.disks.copy()
-        changed = np.flatnonzero((hashed != self.start.hashed.disks).any(axis=1))
-        disks[changed] = apply_upmaps(
-            hashed[changed], changed, self.start.upmaps, members[self.disks.server], self.constraints
-        )
+        return self._carry_upmaps(self.start, np.arange(len(self.order)), members, self.hash_all(members))
+
+    def follow(self, previous: Self, successors: Ints) -> Base:
+        """Return the groups once the cluster of ``previous`` has been changed into this one, as in :meth:`grow`.
+
+        ``successors``: the number here of each disk of ``previous``, or -1. These disks keep their ids. Upmaps stay only
+        if the shape does.
+        """
+        hashed = self.inherit_ids(previous, successors).hash_all(self.present)
+        if self.shape != previous.shape:
+            return self.create_base(self.present, hashed, self.run_balancer(self.present, hashed, hashed))
+        return self._carry_upmaps(previous.settled.start, successors, self.present, hashed)
+
+    def inherit_ids(self, previous: Self, successors: Ints) -> Self:
+        """Return a copy, only for :meth:`hash_groups`, in which the ``successors`` have the ids of ``previous``."""
+        heir = copy(self)
+        shared = successors[previous.order]
+        heir.order = np.r_[shared[shared >= 0], self.order[~np.isin(self.order, shared)]]
+        return heir
+
+    def _carry_upmaps(self, before: Base, successors: Ints, members: Mask, hashed: Servers) -> Base:
+        """Return the base of the table ``hashed`` with the upmaps of ``before`` that are legal, after the balancer."""
+        is_in = members[self.disks.server]
+        numbers = np.r_[np.where((successors >= 0) & is_in[successors], successors, -1), -1]
+        disks = numbers[before.table.disks].astype(np.int32)
+        has_lost_disk = (disks < 0) & (before.table.disks >= 0)
+        changed = np.flatnonzero(((hashed != numbers[before.hashed.disks]) | has_lost_disk).any(axis=1))
+        upmaps = np.column_stack([before.upmaps[:, 0], numbers[before.upmaps[:, 1:]]])
+        is_left = ((upmaps >= 0) | (before.upmaps < 0)).all(axis=1)
+        disks[changed] = apply_upmaps(hashed[changed], changed, upmaps[is_left], is_in, self.constraints)
         return self.create_base(members, hashed, self.run_balancer(members, hashed, disks))
 
     def find_base(self, members: Mask, is_in: Mask) -> Base:
@@ -306,6 +334,13 @@ class ClusterMap(ABC):
     def max_deviation(self) -> float:
         """The groups above or below a disk's share at which the balancer stops."""
         return MAX_DEVIATION
+
+
+def _rank_names(names: Sequence[str]) -> Ints:
+    """Return the place of each name in their natural order, in which ``r2/m9`` precedes ``r2/m10``."""
+    padded = [re.sub(r"\d+", lambda digits: digits[0].zfill(20), name) for name in names]
+    ranks: Ints = np.argsort(sorted(range(len(names)), key=lambda server: (padded[server], names[server])))
+    return ranks
 
 
 def compute_piece_shares(disks: Servers, slots: Ints | None) -> Floats:

@@ -82,6 +82,8 @@ class ClusterView:
         self.alive = np.zeros(len(self.names), dtype=np.bool_)
         #: Whether the server joins only during the run; set in the view that ``PlacementPolicy.prepare`` gets.
         self.joins_later = np.zeros(len(self.names), dtype=np.bool_)
+        #: Whether the server was bought after the others (``cluster.added``).
+        self.is_added = np.zeros(len(self.names), dtype=np.bool_)
         #: Whether new replicas may go there; false for a server that is being drained.
         self.accepting = np.ones(len(self.names), dtype=np.bool_)
         #: The fill up to which a disk takes copies (:mod:`..room`).
@@ -111,6 +113,7 @@ class ClusterView:
         )
         view.initial_bytes[:] = [machine.initial_bytes for machine in machines]
         view.default_rates_bps[:] = [compute_default_rate_bps(machine.config) for machine in machines]
+        view.is_added[:] = [machine.is_added for machine in machines]
         view.nic_bps[:] = [machine.config.nic for machine in machines]
         return view
 
@@ -138,6 +141,7 @@ class ClusterView:
         duplicate.nic_bps[:] = self.nic_bps
         duplicate.alive[:] = self.alive
         duplicate.joins_later[:] = self.joins_later
+        duplicate.is_added[:] = self.is_added
         duplicate.accepting[:] = self.accepting
         duplicate.copy_limit = self.copy_limit
         duplicate.stops_writes[:] = self.stops_writes

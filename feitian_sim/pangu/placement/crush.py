@@ -12,6 +12,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush_cluster_map import CrushClusterMap
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.pangu.placement.imported_map import ImportedMap
+from feitian_sim.pangu.placement.policy import Ints, Servers
 
 
 class CrushPlacement(HashedGroupsPlacement):
@@ -75,6 +76,11 @@ class CrushPlacement(HashedGroupsPlacement):
         if self._imported is None:
             return CrushClusterMap(view, shape, self.attempts)
         return ImportedMap(view, shape, self.attempts, self._imported)
+
+    def follow(self, previous: HashedGroupsPlacement, successors: Ints) -> Servers | None:
+        """See :meth:`.HashedGroupsPlacement.follow`. Another map file has ids and upmaps of its own."""
+        has_same_map = isinstance(previous, CrushPlacement) and previous.map == self.map
+        return super().follow(previous, successors) if has_same_map else None
 
     @property
     def backfills(self) -> bool:

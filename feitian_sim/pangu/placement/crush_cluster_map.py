@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import cached_property
+from typing import Self
 
 import numpy as np
 
@@ -50,11 +51,12 @@ class CrushClusterMap(ClusterMap):
         choices = choose_steps(shape.rule, self.view, self.present, shape.width)
         if choices is None:
             choices = [crush_generator.Choice(crush_generator.PART, shape.width)]
-            parts = crush_generator.split_domains(shape.rule, self.view, self.order)
-            labels = {crush_generator.PART: parts} | crush_generator.label_disks(self.view, ["machine"])
+            tree = self._create_split_tree(crush_generator.split_domains(shape.rule, self.view, self.order))
         else:
             levels = ["zone", *(["power_domain"] if shape.rule.power_domain else []), "rack", "machine"]
-            labels = crush_generator.label_disks(self.view, levels)
+            tree = crush_generator.create_map(
+                crush_generator.label_disks(self.view, levels), self.disk_weight, self.order
+            )
         pool = Pool(
             id=shape.seed % _POOL_IDS,
             width=shape.width,
@@ -62,7 +64,29 @@ class CrushClusterMap(ClusterMap):
             placed_groups=shape.group_count,
             rule=crush_generator.create_rule(choices, is_code=shape.is_code, tries=self.tries),
         )
-        return crush_generator.create_map(labels, self.disk_weight, self.order), pool
+        return tree, pool
+
+    def _create_split_tree(self, parts: Ints) -> CrushMap:
+        labels = {crush_generator.PART: parts} | crush_generator.label_disks(self.view, ["machine"])
+        return crush_generator.create_map(labels, self.disk_weight, self.order)
+
+    @property
+    def _has_parts(self) -> bool:
+        return any(step.type == crush_generator.PART for step in self.pool.rule)
+
+    def inherit_ids(self, previous: Self, successors: Ints) -> Self:
+        """See :meth:`.ClusterMap.inherit_ids`. Buckets keep their ids too, and disks their parts of failure domains."""
+        heir = super().inherit_ids(previous, successors)
+        tree = self.crush_map
+        if self._has_parts and previous._has_parts:
+            parts = np.full(len(self.order) + 1, -1)
+            parts[successors] = crush_generator.split_domains(previous.shape.rule, previous.view, previous.order)
+            tree = self._create_split_tree(
+                crush_generator.extend_parts(self.shape.rule, self.view, heir.order, parts[:-1])
+            )
+        heir.crush_map = tree.inherit_ids(previous.crush_map, successors.tolist())
+        heir._trees = {self.with_disks.tobytes(): heir.crush_map}
+        return heir
 
     def hash_groups(self, members: Mask, groups: Ints, is_in: Mask) -> Servers:
         """See :meth:`.ClusterMap.hash_groups`."""
@@ -88,7 +112,7 @@ class CrushClusterMap(ClusterMap):
     @cached_property
     def constraints(self) -> Constraints:
         """Those of the rule's steps. An upmap may leave a part of a domain, as long as it keeps the spread rule."""
-        if any(step.type == crush_generator.PART for step in self.pool.rule):
+        if self._has_parts:
             return crush_generator.list_constraints(self.shape.rule, self.view)
         return self.crush_map.derive_constraints(self.pool)
 

@@ -7,7 +7,7 @@ of one piece becomes one step, such as ``chooseleaf firstn 0 type rack``. A high
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
@@ -110,6 +110,31 @@ def split_domains(rule: SpreadRule, view: ClusterView, order: Ints) -> Ints:
     by_disk = np.zeros(len(view.disk_list.server), dtype=np.int64)
     by_disk[order] = parts
     return by_disk
+
+
+def extend_parts(rule: SpreadRule, view: ClusterView, order: Ints, known: Ints) -> Ints:
+    """Return parts as :func:`split_domains` does, in which each disk keeps its ``known`` part if ``rule`` allows it.
+
+    Any other disk (-1) starts a part or, if one of its domains has enough, joins the smallest part of that domain. If
+    that leaves fewer parts than the domains can have, they are split again.
+    """
+    labels = {level: label.tolist() for level, label in label_disks(view, list(rule.limits)).items()}
+    parts_in: defaultdict[tuple[str, int], set[int]] = defaultdict(set)
+    sizes: Counter[int] = Counter()
+    parts = known.copy()
+    for disk in order.tolist():
+        domains = [(level, label[disk]) for level, label in labels.items()]
+        full = [parts_in[domain] for domain in domains if len(parts_in[domain]) >= rule.limits[domain[0]]]
+        if full and parts[disk] not in full[-1]:
+            parts[disk] = min(sorted(full[-1]), key=sizes.__getitem__)
+        elif parts[disk] < 0:
+            parts[disk] = parts.max() + 1
+        part = int(parts[disk])
+        sizes[part] += 1
+        for domain in domains:
+            parts_in[domain].add(part)
+    fresh = split_domains(rule, view, order)
+    return parts if len(sizes) >= len(np.unique(fresh)) else fresh
 
 
 def list_constraints(rule: SpreadRule, view: ClusterView) -> Constraints:

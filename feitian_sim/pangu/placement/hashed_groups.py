@@ -117,6 +117,20 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         """Return a new map of the groups as they are at the start, if the policy backfills."""
         return GroupMap(self._get_own_map()) if self.backfills else None
 
+    def follow(self, previous: HashedGroupsPlacement, successors: Ints) -> Servers | None:
+        """Return :meth:`disk_groups` after the cluster of ``previous`` has become this one (:meth:`.ClusterMap.follow`).
+
+        A default number of groups stays as it was, as it does in a run. None if the two do not hash alike.
+        """
+        before = previous._get_own_map()
+        cluster = self._get_own_map()
+        if type(cluster) is not type(before) or self._listed is not None:
+            return None
+        shape = cluster.shape
+        if self.groups is None and previous.groups is None and shape.width == before.shape.width:
+            cluster = self.create_cluster_map(cluster.view, shape._replace(group_count=before.shape.group_count))
+        return cluster.follow(before, successors).table.by_slot.disks
+
     def place(
         self,
         view: ClusterView,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import Literal
+from typing import Literal, Self
 
 import numpy as np
 
@@ -47,6 +47,18 @@ class RendezvousMap(ClusterMap):
     def __init__(self, view: ClusterView, shape: Shape, *, cost_limit: int) -> None:
         super().__init__(view, shape)
         self._cost_limit = cost_limit
+        # The disks on the line of :class:`.Rankings`, and their lengths. One that is gone leaves a gap, which is -1.
+        self._line = self.order
+        self._lengths = self.disk_weight[self.order]
+
+    def inherit_ids(self, previous: Self, successors: Ints) -> Self:
+        """See :meth:`.ClusterMap.inherit_ids`. A disk keeps its stretch of the line, unless its size changes."""
+        heir = super().inherit_ids(previous, successors)
+        shared = np.where(self.disk_weight[successors] == previous.disk_weight, successors, -1)[previous.order]
+        added = self.order[~np.isin(self.order, shared)]
+        heir._line = np.r_[shared, added]
+        heir._lengths = np.r_[previous._lengths, self.disk_weight[added]]
+        return heir
 
     @property
     def max_deviation(self) -> float:
@@ -59,7 +71,7 @@ class RendezvousMap(ClusterMap):
         view.disks[:] = np.bincount(self.disks.server[is_in], minlength=view.count)
         costs = self.shape.rule.lowest_costs(view, view.disks > 0, self.shape.width, self._cost_limit)
         # The line of weights ends with the last member, so that servers that are yet to join cost no draws.
-        ranked = self.order[: np.flatnonzero(members[self.disks.server[self.order]]).max(initial=0) + 1]
+        ranked = self._line[: np.flatnonzero(np.r_[members, False][self.server_of[self._line]]).max(initial=0) + 1]
         disks = np.full((len(groups), self.shape.width), -1, dtype=np.int32)
         for first in range(0, len(groups) if len(costs) else 0, _MAX_GROUPS_PER_BATCH):
             batch = slice(first, first + _MAX_GROUPS_PER_BATCH)
@@ -70,7 +82,8 @@ class RendezvousMap(ClusterMap):
         """Fill ``disks``. A drawn disk becomes a group's n-th piece if it costs at most ``costs[n]`` under the rule."""
         shape = self.shape
         keys = hash_pairs(np.array([shape.seed]), groups)
-        create_rankings = partial(Rankings, ends=np.cumsum(self.disk_weight[ranked], dtype=np.float64))
+        weights = self._lengths[: len(ranked)].astype(np.float64)
+        create_rankings = partial(Rankings, ends=np.cumsum(weights))
         rankings = [
             create_rankings(hash_pairs(keys, np.array([place]))) for place in range(shape.width if shape.is_code else 1)
         ]
@@ -85,7 +98,8 @@ class RendezvousMap(ClusterMap):
             drawn = ranked[rankings[place].draw(rows)]
             held = disks[rows]
             drawn_costs = shape.rule.costs_on(view, self.server_of[held], self.server_of[drawn])
-            fits = is_in[drawn] & (drawn_costs <= costs[counts[rows]]) & (held != drawn[:, np.newaxis]).all(axis=1)
+            is_free = (drawn >= 0) & is_in[drawn] & (held != drawn[:, np.newaxis]).all(axis=1)
+            fits = is_free & (drawn_costs <= costs[counts[rows]])
             disks[rows[fits], place if shape.is_code else held[fits].argmin(axis=1)] = drawn[fits]
             counts[rows[fits]] += 1
         step = max(1, _MAX_PAIRS_PER_BATCH // len(ranked))
@@ -93,8 +107,8 @@ class RendezvousMap(ClusterMap):
             short = left[counts[left] <= count]
             for rows in (short[first : first + step] for first in range(0, len(short), step)):
                 hashes = hash_pairs(keys[rows][:, np.newaxis], ~np.arange(len(ranked)))
-                lengths = compute_straws(hashes, self.disk_weight[ranked].astype(np.float64))
-                is_best = self._find_best(view, disks[rows], is_in)[:, ranked]
+                lengths = compute_straws(hashes, weights)
+                is_best = self._find_best(view, disks[rows], is_in)[:, ranked] & (ranked >= 0)
                 disks[rows, disks[rows].argmin(axis=1)] = ranked[np.where(is_best, lengths, -np.inf).argmax(axis=1)]
 
     def _find_best(self, view: ClusterView, disks: Servers, is_in: Mask) -> Mask:

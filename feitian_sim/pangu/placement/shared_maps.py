@@ -40,7 +40,7 @@ def find_map(
     disks = view.disk_list
     for array in (view.zone, view.rack, view.power_domain, view.capacity_bytes, view.joins_later, disks.server):
         key.update(array.tobytes())
-    key.update(disks.capacity_bytes.tobytes())
+    key.update(disks.capacity_bytes.tobytes() + view.is_added.tobytes())
     key.update(b"" if disks.initial_bytes is None else disks.initial_bytes.tobytes())
     if key.hexdigest() not in maps:
         maps[key.hexdigest()] = create(view, shape)

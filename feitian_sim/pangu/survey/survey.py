@@ -316,6 +316,7 @@ def _add_racks(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> Cl
         zone=np.r_[view.zone, view.zone[like]],
         disk_list=disks,
     )
+    bigger.is_added[: view.count] = view.is_added
     # Machines that an operation adds later are not there yet.
     bigger.alive[:] = np.r_[view.alive, np.ones(len(like), dtype=np.bool_)]
     return bigger

@@ -133,10 +133,10 @@ def test_a_hash_keeps_only_what_it_happens_to_hit(
     [("cluster.racks=7", 100_000, 1 / 7), ("cluster.racks=7", 9000, 1 / 7), ("pangu.replicas=4", 100_000, 1 / 3)],
 )
 def test_a_changed_hash_moves_what_its_groups_do(create: Create, change: str, pieces: int, min_ratio: float) -> None:
-    settings = CRUSH, "pangu.chunk_size=100MB", f"pangu.max_pieces={pieces}"
+    settings = CRUSH, "pangu.placement.balancer=false", "pangu.chunk_size=100MB", f"pangu.max_pieces={pieces}"
     designs = create(*settings), create(*settings, change)
     old, new = (design.runs.layout.policy.disk_groups(design.runs.layout.view).tolist() for design in designs)
-    moved = np.mean([len({*after} - {*before}) / 3 for before, after in zip(old, new, strict=True)])
+    moved = sum(len({*after} - {*before}) for before, after in zip(old, new, strict=True)) / (3 * len(old))
     assert min_ratio <= moved < 2 * min_ratio
     assert measure_switch(*designs).written_ratio == pytest.approx(moved, abs=0.015)
 
@@ -175,7 +175,7 @@ COPYSET = "pangu.placement=copyset"
         ([COPYSET], []),
         ([COPYSET], ["pangu.placement=hdfs"]),
         ([COPYSET], ["pangu.placement={kind: copyset, scatter_width: 8}"]),
-        ([COPYSET], [COPYSET, "cluster.racks=7"]),
+        ([COPYSET], ["pangu.placement={kind: copyset, scatter_width: 8}", "cluster.racks=7"]),
         ([COPYSET], ["pangu.placement=tiered"]),
         ([CELL], ["pangu.placement={kind: node-group, machine_window: 4}"]),
         (["pangu.replicas=4"], [CELL]),
