@@ -43,7 +43,10 @@ layouts. `--runs` assesses several layouts. On unequal machines, the capacity wi
 repair throttle: while all slots are busy, copies go to the machines with a free slot, not to the emptiest ones.
 
 No value depends on the other candidates, nor does meeting a requirement. Only the data to move depends on which design is
-the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.""",
+the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.
+
+The time until full needs `pangu.dataset.growth`. With that key, all designs hold today's bytes, even if the scenario states
+a fill. The rows of a purchase need [`--buy-for`](../how-to/plan-a-purchase.md).""",
     "Durability": """\
 The probability and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each
 probability. They are for the layout as placed. Repairs can scatter copysets, which raises the probability of data loss

@@ -38,7 +38,7 @@ from feitian_sim.api.results import (
     WhyResults,
 )
 from feitian_sim.experiments import kinds
-from feitian_sim.experiments.assessment.study import Assess
+from feitian_sim.experiments.assessment.study import Assess, parse_purchase
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.results.store import locate
@@ -357,6 +357,8 @@ def assess(
     fresh: bool = False,
     baseline: str | None = None,
     objective: str | None = None,
+    buy_for: str | None = None,
+    buy: str | None = None,
 ) -> DesignResults:
     """Assess a scenario, or each of its variants, as a storage design, as ``feitian assess`` does.
 
@@ -368,13 +370,21 @@ def assess(
     named loss such as ``machine=ada``. ``all`` loses a unit of every level. ``quick`` leaves out the probabilities of
     data loss and the rows on clients. ``survey`` adds the measures of each layout, ``layouts``, as ``--all`` does.
 
+    ``buy_for``, such as ``"2years"``, gives each design the smallest purchase that holds the data of that day, and
+    chooses the cheapest. The first column is then today's cluster. ``buy`` is ``machines``, the default, or ``racks``.
+
     Raises ScenarioError for mistakes in the scenario, without a dataset, and if no design can be assessed.
     """
     if not isinstance(incidents, Iterable) or not (listed := parse_incidents(incidents)):
         raise ScenarioError(f"incidents: a name or a list such as ['disk', 'rack'] is needed; found {incidents!r}")
+    try:
+        purchase = parse_purchase(None if buy_for is None else str(buy_for), buy)
+    except ValueError as error:
+        raise ScenarioError(f"buy_for: {error}") from None
     call = Call(scenario, overrides)
     vary = _add_variants(call, variants, vary)
     params = {
+        **purchase,
         "incidents": listed,
         "quick": quick,
         "survey": survey,

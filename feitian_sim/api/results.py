@@ -244,7 +244,7 @@ class DesignResults(_Study):
 
     @property
     def plot(self) -> Any:
-        """Draws the matplotlib Figure ``recovery`` or ``outages``."""
+        """Draws the matplotlib Figure ``capacity``, ``recovery`` or ``outages``."""
         from feitian_sim.report.commands.assessment import create_plotter
 
         return create_plotter(self.directory)

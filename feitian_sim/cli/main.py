@@ -60,7 +60,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
 COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.items()}
 #: Removed subcommands and their replacements.
 _REPLACED = {
-    "plan": "feitian assess FILE --objective design.usd_per_year",
+    "plan": "feitian assess FILE --buy-for 2years",
     "plan --find": "feitian sweep FILE --set KEY=VALUE,VALUE,...",
     "place": "feitian assess FILE --quick",
     "plot": "feitian report --figures-only DIR",

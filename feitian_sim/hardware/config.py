@@ -30,9 +30,10 @@ from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork, Zon
 from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
-from feitian_sim.kernel import Bandwidth, Size, StrictModel
+from feitian_sim.kernel import Bandwidth, Size, StrictModel, limits
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.kernel.settings.merge import PRESET, merge
+from feitian_sim.kernel.units import TB
 
 __all__ = [
     "ClientMachines",
@@ -236,9 +237,14 @@ class AddedMachines(StrictModel):
     machines: int = Field(
         default=0,
         ge=0,
-        le=100_000,
-        description="Single machines (count), which take the free slots of racks and then new racks, in the zone with "
-        "the least capacity; default 0. Source: set by the experiment.",
+        le=limits.ADDED_MACHINES.maximum,
+        description="Single machines (count), which go where `into` says; default 0. Source: set by the experiment.",
+    )
+    into: Literal["free-slots", "existing-racks"] = Field(
+        default="free-slots",
+        description="Where single machines go (no unit). With free-slots, they fill the racks of the zone with the least "
+        "capacity up to cluster.machines_per_rack, and then start new racks. With existing-racks, each goes to the rack "
+        "with the least capacity, however many machines it has; default free-slots. Source: set by the experiment.",
     )
     racks: int = Field(
         default=0,
@@ -342,6 +348,14 @@ class CostConfig(StrictModel):
         if self.raw_tb_usd is not None:
             return self.raw_tb_usd
         return _HDD_RAW_TB_USD if group.config.half_duplex else _SSD_RAW_TB_USD
+
+    def price_disk(self, group: DiskGroup) -> float:
+        """Return the price of one disk of a group."""
+        return group.config.capacity / TB * self.get_raw_tb_usd(group)
+
+    def price_machine(self, machine: MachineConfig) -> float:
+        """Return the price of a machine with its disks."""
+        return self.get_machine_usd(machine) + sum(group.count * self.price_disk(group) for group in machine.disk_groups)
 
 
 class ClusterConfig(StrictModel):
@@ -646,6 +660,16 @@ class ClusterConfig(StrictModel):
         Such a machine may share a rack with any other. So with even one of them, no result about racks is known.
         """
         return frozenset(row.rack for row in self.listed_rows if row.is_rack_unknown)
+
+    @property
+    def has_known_rack(self) -> bool:
+        """Whether the rack of any machine is known."""
+        return len(self.unknown_racks) < len(self.rack_names)
+
+    @property
+    def max_rack_size(self) -> int:
+        """The machines for which a rack has room: ``machines_per_rack``, or more if ``added`` has put more into one."""
+        return max(self.machines_per_rack, *(sum(count for _, count in filling) for _, filling in self.inventory.racks))
 
     def explain_unknown_racks(self) -> str:
         """Return which racks are unknown, and the remedy, for an error; empty if all are known."""

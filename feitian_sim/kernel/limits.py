@@ -66,6 +66,7 @@ ALIAS_DEPTH = Limit("levels", "of nesting through aliases (*name)", 2 * SCENARIO
 
 # Clusters
 MACHINES = Limit("machines", "in a cluster", 200_000, "Simulate a part of the cluster.")
+ADDED_MACHINES = Limit("machines", "added to a cluster", 100_000, "Plan for a shorter time, or with larger machines.")
 DISKS = Limit("disks", "in a cluster", 2_000_000, "Simulate a part of the cluster.")
 CORES = Limit("cores", "in a machine", 100_000, "Give the cores of one machine.")
 #: Sums over the cluster must fit into 64 bits.

@@ -18,15 +18,20 @@ _MAX_WRITTEN_OUT = 1e12
 _MAX_IN_SECONDS = 299.5
 #: From this multiple of its unit on, a value is rounded to four digits.
 _MAX_MULTIPLE = 999.5
+_YEAR_S = 86400 * 365.25
 _PREFIXES = ((1e15, "P"), (1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, ""))
 #: The multiples of each unit, largest first.
 _SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
-    "s": ((86400 * 365.25, "years"), (86400, "d"), (3600, "h"), (60, "min"), (1, "s"), (1e-3, "ms"), (1e-6, "µs")),
+    "s": ((_YEAR_S, "years"), (86400, "d"), (3600, "h"), (60, "min"), (1, "s"), (1e-3, "ms"), (1e-6, "µs")),
     **{unit: tuple((factor, prefix + unit) for factor, prefix in _PREFIXES) for unit in ("B", "B/s", "bit/s")},
 }
 #: The units of values that are written as ``1 in 56 million`` and as ``$101``.
 PROBABILITY = "probability"
 DOLLARS = "dollars"
+#: The unit of times to plan with, in seconds, which are written as ``7.2 months``, ``8.4 years``, ``now`` and ``never``.
+MONTHS = "months"
+#: Longer times to plan with are written in years.
+_MAX_MONTHS = 60
 _LARGE_NUMBERS = ((1e12, "trillion"), (1e9, "billion"), (1e6, "million"))
 _ALIASES: Mapping[str, str] = {"bytes": "B", "bytes_per_s": "B/s", "bps": "bit/s"}
 
@@ -51,6 +56,8 @@ def format_in_scale(value: float | None, factor: float, unit: str) -> str:
     """A value in the multiple that :func:`choose_scale` has returned."""
     if value is None or math.isnan(value):
         return "-"
+    if unit == MONTHS:
+        return _format_months(value)
     if math.isinf(value):
         return "?"
     if isinstance(value, AtLeast):
@@ -137,6 +144,14 @@ def _scale(value: float, unit: str) -> tuple[float, str]:
         return 1.0, unit
     # The margin turns 999.7 ms, which rounds to 1,000 ms, into 1 s.
     return next((scale for scale in scales if abs(value) >= 0.9995 * scale[0]), scales[-1])
+
+
+def _format_months(time_s: float) -> str:
+    if not time_s or math.isinf(time_s):
+        return "never" if time_s else "now"
+    months = 12 * time_s / _YEAR_S
+    count, unit = (round(months, 1), "month") if months < _MAX_MONTHS else (round(months / 12, 1), "year")
+    return f"{_format_digits(count)} {unit}{'s' * (count != 1)}"
 
 
 def _format_digits(value: float) -> str:

@@ -21,6 +21,7 @@ DAY = 24 * HOUR
 WEEK = 7 * DAY
 #: A Julian year, 365.25 days: the year in which failure rates are published.
 YEAR = 31_557_600 * SECOND
+MONTH = YEAR // 12
 
 KIB, MIB, GIB, TIB, PIB = (1 << shift for shift in (10, 20, 30, 40, 50))
 KB, MB, GB, TB, PB = (10**power for power in (3, 6, 9, 12, 15))
@@ -38,6 +39,8 @@ DURATION_UNITS: dict[str, int] = {
     "days": DAY,
     "week": WEEK,
     "weeks": WEEK,
+    "month": MONTH,
+    "months": MONTH,
     "year": YEAR,
     "years": YEAR,
 }

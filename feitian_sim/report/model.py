@@ -185,6 +185,8 @@ class Report:
     tiles: Sequence[Tile] = ()
     #: Reads the state of the machines, for the page.
     read_cluster: Callable[[], ClusterSnapshot | None] | None = None
+    #: Whether the page's opening, up to its main figure and the table beside it, is printed on a sheet of its own.
+    has_cover: bool = False
     #: How many figures come before the tables on the page.
     lead_figure_count: int = 0
     #: The names of the figures under each heading, by which the page folds them. Other figures are not folded.

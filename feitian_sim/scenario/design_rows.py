@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from feitian_sim.kernel.measures.metric import Direction
-from feitian_sim.kernel.number_format import DOLLARS, PROBABILITY
+from feitian_sim.kernel.number_format import DOLLARS, MONTHS, PROBABILITY
 from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.scenario.renamed import describe_renamed_metric
 
@@ -21,6 +21,9 @@ LEVELS = ("disk", "machine", "rack", "power_domain", "zone")
 RACK_LEVELS = ("rack", "power_domain")
 #: The rows that exist once for each named loss, as in ``design.named_at_risk_s[machine=ada]``.
 NAMED_ROWS = ("design.named_at_risk_s", "design.named_last_copy_s", "design.named_fill_ratio")
+UNTIL_FULL = "design.time_until_full_s"
+#: The rows of ``--buy-for``: the machines and their price.
+PURCHASE_ROWS = ("design.purchase_machines_count", "design.purchase_usd")
 #: In a label, this stands for the level or the name of what fails, which depends on the table.
 ANY_UNIT = "unit"
 #: "A larger unit" is meant as it is written.
@@ -45,7 +48,9 @@ class DesignRow:
             return PROBABILITY
         if self.name.startswith("design.throughput_"):
             return "req/s"
-        return DOLLARS if self.name.startswith("design.usd_") else self.unit
+        if self.name == UNTIL_FULL:
+            return MONTHS
+        return DOLLARS if "usd" in self.name else self.unit
 
 
 def _list_rows() -> Iterator[DesignRow]:
@@ -86,6 +91,30 @@ def _list_rows() -> Iterator[DesignRow]:
         "names, or else the largest level of `pangu.spread` before any variant is applied. Without that key it is the "
         "rack, or the machine if there is one rack. A design that can rebuild only a smaller level shows that capacity, "
         "marked with its level. A marked value meets no requirement and wins no objective.",
+    )
+    yield DesignRow(
+        name=UNTIL_FULL,
+        label=f"time until full, with room to rebuild a {ANY_UNIT}",
+        unit="s",
+        better="higher",
+        definition="The time from today until the data, which grows by `pangu.dataset.growth`, exceeds the capacity with "
+        "room to rebuild. If that capacity has room only for a smaller level, the time is marked in the same way.",
+    )
+    yield DesignRow(
+        name=PURCHASE_ROWS[0],
+        label="machines to buy",
+        unit="",
+        better="lower",
+        definition="With `--buy-for`: the fewest machines, singly or in whole racks, with which the capacity with room "
+        "to rebuild holds the data of that day. Machines that the design itself adds to today's cluster count too.",
+    )
+    yield DesignRow(
+        name=PURCHASE_ROWS[1],
+        label="price of the purchase",
+        unit="",
+        better="lower",
+        definition="With `--buy-for`: the price of the machines to buy with their disks, and of any disks that the "
+        "design adds to today's machines or replaces in them, by `cluster.costs`.",
     )
     yield DesignRow(
         name="design.usd_per_year",

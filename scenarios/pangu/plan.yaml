@@ -2,9 +2,9 @@
 name: plan
 question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bought for three years, and with which redundancy?
 description: >-
-  Run this with `feitian assess`, and add `--incidents machine --objective design.usd_per_year`. The variants are the candidates.
-  By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at the fill limit. With one machine as room to rebuild, capacity
-  alone needs at least 19 machines for three replicas, and 10 for rs-4-2. The exit code is 1, as some candidates are too small.
+  Run this with `feitian assess`, and add `--buy-for 3years --incidents machine`. By hand, 40 TB grow to 110 TB, and a machine
+  holds 19.2 TB at the fill limit. With one machine as room to rebuild, three replicas need at least 19 machines. rs-4-2
+  needs 11, since today's data must fit in both codes while it is converted.
 seed: 42
 # For `feitian run`. An assessment simulates each loss until the repair ends.
 duration: 1h
@@ -21,7 +21,7 @@ pangu:
   model: batched
   request_budget: 100000        # for `feitian run`: reads that are simulated one by one, in windows
   redundancy: replicas-3
-  dataset: {bytes: 40TB, file_size: 4GiB}
+  dataset: {bytes: 40TB, growth: 40%/year, file_size: 4GiB}
   survey: {fill_limit: 80%}     # no disk may be fuller, even after a lost machine is rebuilt
 
 load:
@@ -34,12 +34,9 @@ faults:
   - {kind: machine-loss, name: machines, rate: 1%/year, replace_after: 7d, target: {role: pangu.chunkserver, mode: all}}
 
 variants:
-  today: {}
-  replicas-plus-11: {cluster: {added: {machines: 11, rebalanced: true}}}
-  rs-plus-1: {cluster: {added: {machines: 1, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
-  rs-plus-2: {cluster: {added: {machines: 2, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
+  replicas-3: {}
+  rs-4-2: {pangu: {redundancy: rs-4-2}}
 
-# What a candidate must meet. The latency is measured with today's data and load.
+# What a design must meet after its purchase. The latency is measured under today's load.
 expect:
-  - design.usable_bytes >= 110TB
   - design.read_p99_repair_s < 200ms

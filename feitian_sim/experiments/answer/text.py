@@ -49,8 +49,8 @@ def explain_system(name: str) -> str:
 def describe_cluster(cluster: ClusterConfig) -> str:
     """Return the size of a cluster without its clients, such as ``5 racks x 4 machines``."""
     rack_count = len(cluster.rack_names)
-    if cluster.machine_list is None and cluster.server_count == rack_count * cluster.machines_per_rack:
-        size = f"{pluralize(rack_count, 'rack')} x {pluralize(cluster.machines_per_rack, 'machine')}"
+    if cluster.machine_list is None and cluster.server_count == rack_count * cluster.max_rack_size:
+        size = f"{pluralize(rack_count, 'rack')} x {pluralize(cluster.max_rack_size, 'machine')}"
     else:
         size = _describe_machines(cluster)
     return f"{size} in {pluralize(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size

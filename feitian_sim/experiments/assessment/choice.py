@@ -24,7 +24,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import PROBABILITY, format_quantity
-from feitian_sim.scenario.design_rows import PREFIX, find_row
+from feitian_sim.scenario.design_rows import PREFIX, PURCHASE_ROWS, find_row
 from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.metrics import MetricTable
 
@@ -51,7 +51,7 @@ def choose_design(
     requirement does not depend on the other designs.
     """
     columns = []
-    for column in table.columns:
+    for column in table.candidates:
         layouts = _list_layouts(table, column)
         misses = [(line.metric, miss) for line in requirements if (miss := _describe_miss(line, layouts))]
         missed_rows = tuple(dict.fromkeys(name for name, _ in misses))
@@ -74,14 +74,16 @@ def choose_design(
         return is_tie(table, objective or "", by_name[best], by_name[other])
 
     choice = choose(candidates, has_expectations=bool(requirements), objective=goal, is_tie=are_tied)
-    if goal is not None and choice.chosen:
+    if table.buy_for_s is not None and len(candidates) == 1:
+        choice = replace(choice, chosen=tuple(column.name for column in passing))
+    elif goal is not None and choice.chosen and objective not in PURCHASE_ROWS:
         first, *others = choice.sentences
         choice = replace(choice, sentences=(first, *_qualify_choice(table, choice, candidates, goal), *others))
     if not set(YEARLY_ROWS).isdisjoint([objective, *(line.metric for line in requirements)]):
         choice = replace(choice, sentences=(*choice.sentences, *_describe_uncounted_racks(list(by_name.values()))))
     return replace(
         table,
-        columns=tuple(columns),
+        columns=(*table.columns[: -len(columns)], *columns),
         requirements=tuple(line.text for line in requirements),
         objective=objective,
         chosen=tuple(by_name[name].label for name in choice.chosen),
@@ -128,7 +130,10 @@ def _list_layouts(table: DesignTable, column: Column) -> list[dict[str, Cell]]:
     # The current design has no data to move, also in a table that has no other design, and so no such row.
     is_current = column.label == table.columns[0].label
     switch = column.cells.get(SWITCH, Cell(value=0.0) if is_current else _ABSENT)
-    return [list_cells([assessment], table.assumptions) | {SWITCH: switch} for assessment in column.assessments]
+    return [
+        list_cells([assessment], table.assumptions, None, column.forecast, column.purchase) | {SWITCH: switch}
+        for assessment in column.assessments
+    ]
 
 
 def _get_value(cell: Cell) -> float | None:

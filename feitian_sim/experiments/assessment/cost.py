@@ -20,16 +20,19 @@ _BACKFILLED_DISK_S = 0.04
 _SHARED_RACK_FACTOR = 2
 #: The share of a design's time that ``--quick`` leaves, apart from the requests.
 _QUICK_RATIO = 0.5
+#: The search for a purchase, and today's cluster, over the time of the design after the purchase.
+_SEARCH_RATIO = 1.0
 
 
-def estimate_cost(loaded: Loaded, *, tables: int, is_quick: bool) -> Estimated:
-    """Estimate the cost of all layouts of a design, without ``START_S``."""
+def estimate_cost(loaded: Loaded, *, tables: int, is_quick: bool, is_searched: bool = False) -> Estimated:
+    """Estimate the cost of all layouts of a design, without ``START_S``. ``is_searched``: with its purchase."""
     scenario = loaded.scenario
     assert scenario.pangu is not None
     cluster = scenario.cluster
     policy = loaded.create_policy("pangu.placement")
     machine_s = _MACHINE_S * (_SHARED_RACK_FACTOR if find_repair_choice(policy).needs_two_racks else 1)
     design_s = _DESIGN_S + machine_s * cluster.server_count + _BACKFILLED_DISK_S * cluster.disk_count * policy.backfills
+    search_s = _SEARCH_RATIO * design_s * is_searched
     if is_quick:
         design_s *= _QUICK_RATIO
     elif select_simulated_loads(scenario):
@@ -39,7 +42,7 @@ def estimate_cost(loaded: Loaded, *, tables: int, is_quick: bool) -> Estimated:
         chunks=estimate_chunk_count(scenario.pangu),
         repairs=0,
         runs=scenario.runs,
-        cpu_seconds=scenario.runs * design_s,
+        cpu_seconds=scenario.runs * (design_s + search_s),
         memory_bytes=estimate_batched_bytes(scenario, tables),
         pilot_ratio=0.0,
     )

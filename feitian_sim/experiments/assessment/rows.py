@@ -13,8 +13,10 @@ from feitian_sim.experiments.assessment.model import (
     Assessment,
     Assumptions,
     Clients,
+    Forecast,
     Migration,
     Missing,
+    Purchase,
     RepairOutcome,
     Risk,
     Room,
@@ -23,8 +25,8 @@ from feitian_sim.experiments.assessment.model import (
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import compute_metric_interval, mean
-from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, name_unit
+from feitian_sim.kernel.number_format import format_quantity, pluralize
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, PURCHASE_ROWS, UNTIL_FULL, name_unit
 from feitian_sim.scenario.design_rows import LEVELS as LEVELS
 from feitian_sim.scenario.design_rows import PREFIX as PREFIX
 from feitian_sim.scenario.design_rows import find_row as find_row
@@ -33,7 +35,8 @@ from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 
 SWITCH = "design.switch_ratio"
 COST_ROWS = ("design.usd_per_year", "design.usd_per_tb_year")
-ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", *COST_ROWS)
+USABLE = "design.usable_bytes"
+ROOM_ROWS = ("design.capacity_bytes", USABLE, *COST_ROWS)
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
 YEARLY_ROWS = ("design.yearly_loss_ratio", "design.yearly_loss_bytes")
 WITHOUT_RACKS = "design.yearly_loss_without_racks_ratio"
@@ -46,18 +49,29 @@ _Cells = Iterator[tuple[str, Cell]]
 
 
 def list_cells(
-    assessments: Sequence[Assessment], assumptions: Assumptions, switch: Migration | Missing | None = None
+    assessments: Sequence[Assessment],
+    assumptions: Assumptions,
+    switch: Migration | Missing | None = None,
+    forecast: Forecast | None = None,
+    purchase: Purchase | None = None,
 ) -> dict[str, Cell]:
     """Return the cells of one design by the name of their row, given an assessment for each of its layouts.
 
     A section that was not requested has no cells.
     """
     layouts = [dict(_list_layout_cells(assessment, assumptions)) for assessment in assessments]
+    for layout in layouts:
+        if forecast is not None and (usable := layout.get(USABLE)) is not None:
+            layout[UNTIL_FULL] = _create_until_full_cell(usable, forecast)
     names = dict.fromkeys(name for cells in layouts for name in cells)
     absent = Cell(value=None, reason="not measured in every layout")
     cells = {name: _combine(name, [layout.get(name, absent) for layout in layouts]) for name in names}
     if switch is not None:
         cells[SWITCH] = _create_switch_cell(switch)
+    if purchase is not None:
+        racks = pluralize(purchase.rack_count, "new rack") if purchase.rack_count else ""
+        machines, price = PURCHASE_ROWS
+        cells |= {machines: Cell(value=purchase.machine_count, qualifier=racks), price: Cell(value=purchase.price_usd)}
     return cells
 
 
@@ -140,7 +154,7 @@ def find_section(name: str) -> Section | None:
     plain_name = split_row_name(name)[0].removeprefix(PREFIX)
     sections = {
         ("tolerated_",): Section.SURVIVAL,
-        ("capacity_", "usable_", "usd_"): Section.ROOM,
+        ("capacity_", "usable_", "time_until_full_", "purchase_", "usd_"): Section.ROOM,
         ("yearly_",): Section.YEARLY,
         ("outage_",): Section.OUTAGE,
         ("read_", "write_", "throughput_"): Section.CLIENTS,
@@ -196,6 +210,13 @@ def _create_switch_cell(switch: Migration | Missing) -> Cell:
         return _create_empty_cell(switch)
     reason = "the data to move cannot be computed for these two policies" if switch.is_upper_bound else ""
     return Cell(value=switch.written_ratio, is_upper_bound=switch.is_upper_bound, reason=reason)
+
+
+def _create_until_full_cell(usable: Cell, forecast: Forecast) -> Cell:
+    """Return the time at which the data exceeds a capacity, with the marks of that capacity."""
+    if usable.value is None:
+        return usable
+    return replace(usable, value=forecast.growth.find_time_s(forecast.today_bytes, round(usable.value)))
 
 
 def _list_empty_cells(missing: Missing, *names: str) -> _Cells:

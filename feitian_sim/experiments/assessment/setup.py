@@ -8,6 +8,7 @@ from feitian_sim.experiments.answer.text import describe_cluster, describe_redun
 from feitian_sim.experiments.assessment.model import Setup
 from feitian_sim.experiments.settings import read_preset_assumptions
 from feitian_sim.hardware import ClusterConfig
+from feitian_sim.hardware.config import MachineConfig
 from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.phrases import join_words
@@ -63,9 +64,14 @@ def _describe_product(preset: str, cluster: ClusterConfig, pangu: PanguConfig) -
 
 def _describe_hardware(cluster: ClusterConfig) -> str:
     machines = [kind.bought for kind in cluster.kinds if kind.machine.disk_count]
-    sizes = _format_range([disk.capacity for machine in machines for disk in machine.disk_configs], "B")
     nics = _format_range([machine.nic for machine in machines], "bit/s")
-    return f"{describe_cluster(cluster)}, {pluralize(cluster.disk_count, 'disk')} of {sizes}, NICs of {nics}"
+    return f"{describe_cluster(cluster)}, {describe_disks(machines, cluster.disk_count)}, NICs of {nics}"
+
+
+def describe_disks(machines: Sequence[MachineConfig], disk_count: int) -> str:
+    """Return a number of disks with the range of their sizes in some machines, such as ``12 disks of 14 TB``."""
+    sizes = _format_range([disk.capacity for machine in machines for disk in machine.disk_configs], "B")
+    return f"{pluralize(disk_count, 'disk')} of {sizes}"
 
 
 def _format_range(values: Sequence[float], unit: str) -> str:

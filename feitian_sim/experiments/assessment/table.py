@@ -11,7 +11,16 @@ from typing import Any, cast
 import numpy as np
 from pydantic import TypeAdapter
 
-from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, RepairOutcome, Setup
+from feitian_sim.experiments.assessment.model import (
+    Assessment,
+    Assumptions,
+    Forecast,
+    Migration,
+    Missing,
+    Purchase,
+    RepairOutcome,
+    Setup,
+)
 from feitian_sim.pangu.survey.survey import Survey
 
 
@@ -68,6 +77,10 @@ class Column:
     setup: Setup | None = None
     #: Its ``pangu.survey.fill_limit``; None if the design is not valid.
     fill_limit: float | None = None
+    #: None without ``pangu.dataset.growth``.
+    forecast: Forecast | None = None
+    #: None without ``--buy-for``, and for today's cluster.
+    purchase: Purchase | None = None
 
     @property
     def survey(self) -> Survey | None:
@@ -92,6 +105,13 @@ class DesignTable:
     show: tuple[str, ...] = ()
     #: The sentences on the choice and on what each other design misses, or else on the rows of ``show``.
     answer: tuple[str, ...] = ()
+    #: With ``--buy-for``: the first column is today's cluster, and the others have the data of so many seconds later.
+    buy_for_s: float | None = None
+
+    @property
+    def candidates(self) -> tuple[Column, ...]:
+        """The columns among which the choice is made."""
+        return self.columns if self.buy_for_s is None else self.columns[1:]
 
 
 def dump_record(record: Any) -> dict[str, Any]:

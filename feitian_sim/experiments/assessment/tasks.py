@@ -14,7 +14,19 @@ from typing import Any
 
 from feitian_sim.experiments.assessment.assess import assess, assess_too_small
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Migration, Missing, Risk, Section
+from feitian_sim.experiments.assessment.model import (
+    TOO_SMALL,
+    Assessment,
+    Assumptions,
+    Forecast,
+    Migration,
+    Missing,
+    Purchase,
+    Risk,
+    Section,
+)
+from feitian_sim.experiments.assessment.observed import reload
+from feitian_sim.experiments.assessment.purchase import Order, PurchaseSearch
 from feitian_sim.experiments.assessment.room import shrink_to_fit
 from feitian_sim.experiments.assessment.rows import SWITCH, list_cells, list_rows
 from feitian_sim.experiments.assessment.setup import describe_setup
@@ -29,6 +41,7 @@ from feitian_sim.experiments.studies.study import Point, Study, expand_axes
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
+from feitian_sim.pangu.config.growth import parse_growth
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins.loader import report_user_errors
 
@@ -53,6 +66,8 @@ class _Request:
     switch_from: ScenarioSpec | None
     #: The risk of a year, if it is already known.
     yearly: Risk | Missing | None
+    #: What the design must hold, if the task first searches for its purchase.
+    order: Order | None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,6 +78,7 @@ class _Result:
     assumptions: Assumptions | None = None
     assessment: Assessment | None = None
     switch: Migration | Missing | None = None
+    purchase: Purchase | None = None
     rejection_reason: str = ""
 
 
@@ -78,15 +94,16 @@ def assess_designs(
     layouts: int = 1,
     measures_switch: bool = False,
     yearly_risks: Mapping[Point, Risk | Missing] | None = None,
+    orders: Mapping[Point, Order] | None = None,
 ) -> Steps[DesignTable]:
     """Assess so many ``layouts`` of each variant, and return the table, without requirements or a choice.
 
     See :func:`.assess.assess` for ``sections``, ``incidents`` and ``metrics``. ``today`` is the first point by default.
     Only the switch depends on which design is today's. Raises ScenarioError if every design is rejected.
-    ``yearly_risks`` are those that the caller has estimated; they are not estimated again. ``Section.LAYOUT`` is
-    measured only for the first layout.
+    ``yearly_risks`` are those that the caller has estimated; they are not estimated again. A variant with an order is
+    assessed after its smallest purchase. ``Section.LAYOUT`` is measured only for the first layout.
     """
-    points = _list_points(study, today)
+    points = list_points(study, today)
     accepted = [point for point in points if point not in study.rejected]
     today_spec = _create_spec(study.variants[points[0]]) if measures_switch and points[0] in accepted else None
     requests = {}
@@ -102,10 +119,21 @@ def assess_designs(
                 is_alone=len(points) == 1,
                 switch_from=today_spec if point != points[0] and run == 0 else None,
                 yearly=(yearly_risks or {}).get(point),
+                order=(orders or {}).get(point) if run == 0 else None,
             )
     earlier_phase = context.phase
     try:
-        results = yield from _execute(study, context, requests)
+        # The further layouts of a design wait for its purchase.
+        waiting = {(point, run): request for (point, run), request in requests.items() if run and point in (orders or {})}
+        results = yield from _execute(study, context, {key: requests[key] for key in requests if key not in waiting})
+        bought = {
+            point: reload(study.variants[point], *result.purchase.settings, lint=False)
+            for (point, _), result in results.items()
+            if result.purchase is not None
+        }
+        study = replace(study, variants={**study.variants, **bought})
+        if waiting := {key: request for key, request in waiting.items() if key[0] in bought}:
+            results |= yield from _execute(study, context, waiting)
     finally:
         context.phase = earlier_phase
         _kept.clear()
@@ -170,7 +198,7 @@ def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assump
     return replace(assumptions, never_lost=(*assumptions.never_lost, "zone"))
 
 
-def _list_points(study: Study, today: Point | None) -> list[Point]:
+def list_points(study: Study, today: Point | None) -> list[Point]:
     """Return all points, also the rejected ones, with today's first."""
     points = [*study.points, *study.rejected] if study.is_listed else expand_axes(study.axes)
     return sorted(points, key=lambda point: point != today)
@@ -232,18 +260,25 @@ def _get_today(loaded: Loaded, notify: _Notify) -> Design:
 def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
     from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 
-    is_kept = request.is_today and request.run == 0
-    design = _get_today(loaded, notify) if is_kept else Design(loaded, request.run, notify)
+    purchase = room = None
+    if request.order is not None:
+        purchase, design, room = PurchaseSearch(loaded, request.order).run(notify)
+    elif request.is_today and request.run == 0:
+        design = _get_today(loaded, notify)
+    else:
+        design = Design(loaded, request.run, notify)
     # Without another design to compare with, data that does not fit is an error of the input.
     shrunk = design if request.is_alone else shrink_to_fit(design)
-    assumptions = describe_assumptions(loaded, request.reserved_level)
+    assumptions = describe_assumptions(design.loaded, request.reserved_level)
     if shrunk is not design:
         too_small = assess_too_small(design, shrunk, assumptions, request.sections)
         no_switch = None if request.switch_from is None else Missing(TOO_SMALL)
         return dump_record(_Result(assumptions=assumptions, assessment=too_small, switch=no_switch))
-    assessment = assess(design, assumptions, request.sections, request.incidents, request.metrics, yearly=request.yearly)
+    assessment = assess(
+        design, assumptions, request.sections, request.incidents, request.metrics, yearly=request.yearly, room=room
+    )
     switch = None if request.switch_from is None else _measure_switch(load_spec(request.switch_from), design)
-    document = dump_record(_Result(assumptions=assumptions, assessment=assessment, switch=switch))
+    document = dump_record(_Result(assumptions=assumptions, assessment=assessment, switch=switch, purchase=purchase))
     return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}
 
 
@@ -272,6 +307,8 @@ def _create_column(
 ) -> Column:
     assessments = tuple(result.assessment for result in results if result.assessment is not None)
     switch = results[0].switch if results else None
+    purchase = results[0].purchase if results else None
+    forecast = _create_forecast(study.variants[point], purchase) if point in study.variants else None
     return Column(
         label=point.label or study.base.scenario.name,
         name=point.name or study.base.scenario.name,
@@ -281,5 +318,14 @@ def _create_column(
         switch=switch,
         setup=describe_setup(study.variants[point]) if point in study.variants else None,
         fill_limit=study.variants[point].scenario.fill_limit if point in study.variants else None,
-        cells=list_cells(assessments, assumptions, switch),
+        forecast=forecast,
+        purchase=purchase,
+        cells=list_cells(assessments, assumptions, switch, forecast, purchase),
     )
+
+
+def _create_forecast(loaded: Loaded, purchase: Purchase | None) -> Forecast | None:
+    dataset = Design(loaded).config.dataset
+    if dataset is None or dataset.growth is None:
+        return None
+    return Forecast(today_bytes=purchase.today_bytes if purchase else dataset.bytes, growth=parse_growth(dataset.growth))

@@ -15,6 +15,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
+from feitian_sim.pangu.config.cell import DatasetConfig
 from feitian_sim.pangu.lint.rules import DATASET_TOO_LARGE
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.runtime.lint import format_key_path
@@ -40,11 +41,14 @@ _SHARED_KEYS = (
 _FILL_LIMIT = ("pangu", "survey", "fill_limit")
 
 
-def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
+def load_designs(
+    request: StudyRequest, *, allows_unbatched: bool, baseline: str | None = None, is_purchase: bool = False
+) -> Study:
     """Return the study of the variants, as Pangu's batched model runs them. One that lint rejects is ``rejected``.
 
     With ``allows_unbatched``, a variant with a plug-in that the batched model cannot run keeps its own model, and lacks
-    the rows that need the plug-in. Raises ScenarioError for other mistakes, and if no variant is left.
+    the rows that need the plug-in. With ``is_purchase``, none is rejected, since more machines may make it valid.
+    ``baseline`` is the label of today's design. Raises ScenarioError for other mistakes, and if no variant is left.
     """
     written = load(request.scenario, request.overrides, data=request.data, subsystems=request.subsystems, lint=False)
     axes = _list_axes(written, request.axes)
@@ -52,25 +56,74 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     study = request.model_copy(update={"axes": axes}).load_study(
         own_sweep="optional" if axes else "ignored", lint=False, lints_base=False
     )
+    study = _fix_growing_data(study, find_today(study, baseline) or study.points[0])
     variants = {}
     reasons = {}
     for point, variant in study.variants.items():
+        settings = _list_design_settings(variant, study.unvaried, allows_unbatched=allows_unbatched)
         try:
-            derived = _derive(
-                variant, study.unvaried, allows_unbatched=allows_unbatched, is_alone=len(study.variants) == 1
-            )
+            # Beside other designs, one that is too small for the data still has a capacity and a cost.
+            derived = (reload if len(study.variants) == 1 and not is_purchase else reload_design)(variant, *settings)
             variants[point] = _locate_warnings(derived, request.overrides)
         except PluginError:
             raise
         except ScenarioProblems as error:
             # A misspelled name or option is a mistake to correct, not a property of the policy.
             is_misspelled = any(variant.create_policy(key) is None for key in ("pangu.placement", "pangu.rebalance"))
-            if is_misspelled or not axes:
+            if is_misspelled or not (axes or is_purchase):
                 raise
-            reasons[point] = error.problems[0].message
+            if is_purchase:
+                variants[point] = reload(variant, *settings, lint=False)
+            else:
+                reasons[point] = error.problems[0].message
     warnings = [warning for variant in study.variants.values() for warning in _warn_of_changes(variant)]
     study = _reject(replace(study, variants=variants), reasons)
     return study.with_warnings(*warnings, *warn_of_shared_rule(study))
+
+
+def find_today(study: Study, baseline: str | None) -> Point | None:
+    """Return the design with this label or name; None for None. Raises ScenarioError if there is none."""
+    if baseline is None:
+        return None
+    for point in (*study.points, *study.rejected):
+        if baseline in (point.label, point.name):
+            return point
+    if len(study.points) + len(study.rejected) == 1:
+        raise ScenarioError("the baseline has no effect on one design: leave it out, or give variants with --vary")
+    labels = "; ".join(point.label for point in study.points)
+    raise ScenarioError(f"there is no variant {baseline!r}: the baseline must be one of {labels}")
+
+
+def reload_design(loaded: Loaded, *settings: str) -> Loaded:
+    """As :func:`.observed.reload`, but data that does not fit on the disks is no problem."""
+    try:
+        return reload(loaded, *settings)
+    except ScenarioProblems as error:
+        if not all(DATASET_TOO_LARGE in problem.message for problem in error.problems):
+            raise
+        return reload(loaded, *settings, lint=False)
+
+
+def _fix_growing_data(study: Study, today: Point) -> Study:
+    """Give today's bytes to each variant whose data grows, and would otherwise follow its disks or its redundancy."""
+    current = _get_dataset(study.variants[today])
+    variants = dict(study.variants)
+    for point, variant in variants.items():
+        dataset = _get_dataset(variant)
+        if dataset.growth is None or "bytes" in variant.data["pangu"]["dataset"]:
+            continue
+        # A variant may ask what holds if today's cluster is fuller.
+        fill_ratio = dataset.fill / current.fill if dataset.fill and current.fill else 1
+        if (data_bytes := round(current.bytes * fill_ratio)) != dataset.bytes:
+            variants[point] = reload(variant, f"pangu.dataset.bytes={data_bytes}B", lint=False)
+    return replace(study, variants=variants)
+
+
+def _get_dataset(variant: Loaded) -> DatasetConfig:
+    scenario = variant.scenario
+    if scenario.pangu is None or scenario.pangu.dataset is None:
+        raise ScenarioError(f"{variant.path}: the standard incidents need stored data: {scenario.dataset_remedy}")
+    return scenario.pangu.dataset
 
 
 def reject_missing_units(study: Study, losses: Sequence[str]) -> Study:
@@ -134,11 +187,9 @@ def list_other_systems(scenario: Scenario) -> list[str]:
     ]
 
 
-def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool, is_alone: bool) -> Loaded:
-    """Return the variant with only Pangu, its reads and writes, and the recurring faults."""
+def _list_design_settings(variant: Loaded, written: Scenario, *, allows_unbatched: bool) -> list[str]:
+    """Return the overrides that leave a variant only Pangu, its reads and writes, and the recurring faults."""
     scenario = variant.scenario
-    if scenario.pangu is None or scenario.pangu.dataset is None:
-        raise ScenarioError(f"{variant.path}: the standard incidents need stored data: {scenario.dataset_remedy}")
     settings = [
         *WITHOUT_AXES,
         *(f"{section}=null" for section in ("check", "validation", *list_other_systems(scenario))),
@@ -155,13 +206,7 @@ def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool, is_al
     loads = [written_loads[name] | {"name": name} for name in select_simulated_loads(scenario)]
     if len(loads) < len(written_loads):
         settings.append(format_replacement("load", loads))
-    try:
-        return reload(variant, *settings)
-    except ScenarioProblems as error:
-        # Beside other designs, one that is too small for the data still has a capacity and a cost.
-        if is_alone or not all(DATASET_TOO_LARGE in problem.message for problem in error.problems):
-            raise
-        return reload(variant, *settings, lint=False)
+    return settings
 
 
 def _keep_group_count(variant: Loaded, written: Scenario) -> list[str]:

@@ -214,15 +214,20 @@ class Study:
         return (create_warning("unequal-data", message),)
 
     def warn_of_unevaluated(self) -> tuple[Diagnostic, ...]:
-        """Return a warning for each line of ``expect`` that only another kind of study evaluates."""
+        """Return a warning for each line of ``expect``, and for a growth, that only another kind of study evaluates."""
+        if self.kind == "assess":
+            return ()
+        texts = {line.text: line.metric for line in self.base.requirements if line.is_of_design}
+        pangu = self.base.scenario.pangu
+        if pangu and pangu.dataset and pangu.dataset.growth and self.kind != "durability":
+            texts["pangu.dataset.growth"] = "pangu.dataset.growth"
         return tuple(
             create_warning(
                 "not-evaluated",
-                f"`feitian {self.kind}` does not evaluate {line.text}: use `feitian assess FILE`",
-                subject=line.metric,
+                f"`feitian {self.kind}` does not evaluate {text}: use `feitian assess FILE`",
+                subject=subject,
             )
-            for line in self.base.requirements
-            if line.is_of_design and self.kind != "assess"
+            for text, subject in texts.items()
         )
 
     def with_warnings(self, *more: Diagnostic) -> Study:

@@ -260,7 +260,7 @@ def _compute_half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
     """
     half = 1
     # k pods of k/2 racks, with k/2 machines each.
-    while 2 * half * half < config.racks or half < config.machines_per_rack:
+    while 2 * half * half < config.racks or half < config.max_rack_size:
         half += 1
     if network.k is None:
         return half
@@ -268,6 +268,6 @@ def _compute_half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
         raise ScenarioError(
             f"cluster.network.k: a fat tree with k: {network.k} holds {pluralize(network.k**2 // 2, 'rack')} of "
             f"{pluralize(network.k // 2, 'machine')}"
-            f", but there are {config.racks} of {config.machines_per_rack}: write k: {2 * half} or leave it out"
+            f", but there are {config.racks} of {config.max_rack_size}: write k: {2 * half} or leave it out"
         )
     return network.k // 2

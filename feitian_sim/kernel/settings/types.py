@@ -164,7 +164,7 @@ Duration = Annotated[
     int,
     BeforeValidator(_build_reader(units.parse_duration, "time", "10s")),
     PlainSerializer(units.format_duration, return_type=str),
-    _build_string_schema("a time with a unit (ns, us, ms, s, m, h, d, week, year)", ["10s", "1h30m"]),
+    _build_string_schema("a time with a unit (ns, us, ms, s, m, h, d, week, month, year)", ["10s", "1h30m"]),
 ]
 #: Bytes, written ``64MiB``, ``1TB``.
 Size = Annotated[

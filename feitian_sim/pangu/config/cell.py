@@ -39,6 +39,7 @@ from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kernel.settings.types import keep_defaults
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, create_client_field
 from feitian_sim.pangu.config.dispatch import compute_periodic_wait_ns
+from feitian_sim.pangu.config.growth import GrowthText
 from feitian_sim.pangu.config.listed_groups import ListedGroups
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.crush.map_file import ImportedPools, MapFile
@@ -361,6 +362,13 @@ class DatasetConfig(StrictModel):
         default=None,
         description="In place of bytes: the share of the raw capacity that the files take, with redundancy and padding "
         "(ratio), as in 70%. Machines that join during the run do not count; default: bytes gives the size.",
+    )
+    growth: GrowthText | None = Field(
+        default=None,
+        description="How the data grows, for the time until full and the purchase of `feitian assess`: by a share that "
+        "compounds, or by a size, per day, week, month or year. A run keeps today's data; default none. Source: state "
+        "yours.",
+        examples=["4%/month", "50%/year", "20TB/month"],
     )
     file_size: SizeDistribution = Field(
         default=mark_as_text("1GiB"), description="Size of each file: a size or a distribution; default 1GiB."

@@ -27,9 +27,15 @@ __all__ = [
     "Redundancy",
     "ReedSolomon",
     "Replication",
+    "is_reencoded",
     "mask_of",
     "parse_redundancy",
 ]
+
+
+def is_reencoded(old: Redundancy, new: Redundancy) -> bool:
+    """Return whether all data must be written again to change the scheme."""
+    return old.name != new.name and (old.is_code or new.is_code)
 
 
 @cache

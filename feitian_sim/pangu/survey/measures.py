@@ -132,7 +132,6 @@ def compute_removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> f
     return pieces / layout.rows.size if layout.chunks else 0.0
 
 
-_TB = 10**12
 _HOURS_PER_YEAR = 8766
 
 
@@ -144,13 +143,7 @@ def compute_half_load_watts(machine: MachineConfig) -> float:
 
 def price_usd(cluster: ClusterConfig) -> float:
     """Cost of all machines and disks (US dollars), each kind at its own price where it has one."""
-    costs, machines, disks = cluster.costs, 0.0, 0.0
-    for kind in cluster.kinds:
-        machines += kind.count * costs.get_machine_usd(kind.machine)
-        for group in kind.bought.disk_groups:
-            raw_tb = kind.count * group.count * group.config.capacity / _TB
-            disks += raw_tb * costs.get_raw_tb_usd(group)
-    return machines + disks
+    return sum(kind.count * cluster.costs.price_machine(kind.bought) for kind in cluster.kinds)
 
 
 def estimate_usd_per_year(cluster: ClusterConfig) -> float:

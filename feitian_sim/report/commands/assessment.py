@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.assessment.table import DesignTable, read_table
+from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.number_format import MONTHS, format_quantity
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs, tabulate_designs
 from feitian_sim.report.sections.layout_table import tabulate_layouts
+from feitian_sim.report.sections.purchase import (
+    describe_decision,
+    list_decision_tiles,
+    tabulate_differences,
+    tabulate_settings,
+)
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -23,11 +33,18 @@ _DOCUMENT_FILE = "assessment.json"
 
 def build_report(folder: Path) -> Report:
     """Return the report of an assessment. Raises EnvironmentFailure if it is unfinished or damaged."""
-    return describe_assessment(_read_table(folder))
+    table = _read_table(folder)
+    report = describe_assessment(table)
+    if table.buy_for_s is None:
+        return report
+    started = StudyFolder(folder).manifest.get("wall_start")
+    return replace(report, tiles=list_decision_tiles(table, datetime.fromisoformat(started) if started else None))
 
 
 def describe_assessment(table: DesignTable) -> Report:
     """Return the report of a table. It recommends a design only if requirements or an objective have chosen one."""
+    if table.buy_for_s is not None:
+        return _describe_purchase(table)
     return Report(
         title=f"{table.scenario}: {'comparison of designs' if len(table.columns) > 1 else 'assessment'}",
         question=table.question,
@@ -36,6 +53,33 @@ def describe_assessment(table: DesignTable) -> Report:
             *sorted([_tabulate_definitions(table), *describe_designs(table)], key=lambda section: section.priority),
             *tabulate_layouts(table),
         ],
+        draw=partial(_draw_figures, table),
+    )
+
+
+def _describe_purchase(table: DesignTable) -> Report:
+    """Return the decision, the figure and the rows that differ, and everything else as details."""
+    setup, whole, *others = describe_designs(table)
+    details = [
+        replace(setup, title="The designs", is_summary=False),
+        replace(whole, title="All rows", is_summary=False),
+        tabulate_settings(table),
+        *others,
+        _tabulate_definitions(table),
+        *tabulate_layouts(table),
+    ]
+    return Report(
+        title=f"{table.scenario}: purchase for {format_quantity(table.buy_for_s, MONTHS)}",
+        conditions=today.hardware if (today := table.columns[0].setup) else "",
+        question=table.question,
+        sections=[
+            Text(sentences=[*describe_decision(table), *describe_dangers(table)], is_summary=True),
+            tabulate_differences(table),
+            *(replace(section, priority=max(section.priority, Priority.DETAIL)) for section in details),
+        ],
+        has_cover=True,
+        lead_figure_count=1,
+        group_figures=lambda: {"Recovery and risk": ("recovery", "outages")},
         draw=partial(_draw_figures, table),
     )
 

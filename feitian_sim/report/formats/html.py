@@ -23,7 +23,7 @@ from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.report.build import attach_diagnostics
 from feitian_sim.report.formats.rack_grid import lay_out_racks
 from feitian_sim.report.formats.time_plots import format_time_plot, format_time_plot_assets
-from feitian_sim.report.model import Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.model import Heading, Priority, Report, Row, Section, Table, Text
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.builder import Drawing
@@ -41,6 +41,13 @@ _MAX_TILES_PER_ROW = 7
 #: The characters of values that fit beside the labels of a table, in a window of 1,000 px.
 _MAX_VALUE_CHARACTERS = 90
 _COLUMN_GAP_CHARACTERS = 3
+#: The printable height of Letter, which is less than that of A4, and that of a cover's header, tiles and figure.
+_SHEET_PX = 960
+_COVER_FIXED_PX = 520
+_PRINTED_LINE_PX = 16
+#: In a printed line of text, and in a line of the note of a cell.
+_PRINTED_CHARACTERS = 100
+_NOTE_CHARACTERS = 14
 #: A cell may break such a word anywhere.
 _LONG_WORD = re.compile(r"\S{20}")
 
@@ -78,6 +85,7 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
     return fill_template(
         "page.html.j2",
         report=report,
+        cover_zoom=_choose_cover_zoom(answers, side_cards),
         diagnostics=attach_diagnostics(report, sections),
         answers=answers,
         tile_groups=[list(tiles) for _, tiles in groupby(report.tiles, key=attrgetter("group"))],
@@ -167,6 +175,17 @@ def _group_into_cards(sections: Sequence[Section]) -> list[list[Section]]:
         else:
             cards.append([section])
     return cards
+
+
+def _choose_cover_zoom(answers: Sequence[Text], cards: Sequence[Sequence[Section]]) -> float:
+    """Return the scale at which the opening of a page fits on one printed sheet, by an estimate of its lines."""
+    tables = [section for card in cards for section in card if isinstance(section, Table)]
+    texts = [*(sentence for answer in answers for sentence in answer.sentences), *(table.legend for table in tables)]
+    rows = [row for table in tables for block in split_columns(table) for row in (Heading(""), *block.rows)]
+    notes = [max(len(cell.note) for cell in row.list_cells()) for row in rows if isinstance(row, Row)]
+    line_count = len(rows) + sum(ceil(len(text) / _PRINTED_CHARACTERS) for text in texts)
+    line_count += sum(ceil(length / _NOTE_CHARACTERS) for length in notes)
+    return round(min(1.0, _SHEET_PX / (_COVER_FIXED_PX + _PRINTED_LINE_PX * line_count)), 2)
 
 
 def _count_tiles_per_row(tile_count: int) -> int:

@@ -7,6 +7,7 @@ from feitian_sim.experiments.assessment.model import RepairOutcome, Room
 from feitian_sim.experiments.assessment.rows import find_row, is_design_row, list_contenders, split_row_name
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.report.model import Mark
+from feitian_sim.scenario.design_rows import UNTIL_FULL
 
 CAPACITY_ROWS = ("design.capacity_bytes", "design.usable_bytes")
 FILL_ROWS = ("design.worst_fill_ratio", "design.named_fill_ratio")
@@ -16,6 +17,7 @@ _ERROR_RATIOS = {
     # Counted or added up exactly.
     ".tolerated_": 0.0,
     ".usd_per_year": 0.0,
+    ".purchase_usd": 0.0,
     # These follow the fullest disk, which is estimated from a sample of the chunks.
     ".capacity_bytes": 0.03,
     ".usable_bytes": 0.03,
@@ -51,6 +53,8 @@ def _is_failing(table: DesignTable, column: Column, name: str) -> bool:
         return True
     if cell.value is None:
         return False
+    if name == UNTIL_FULL:
+        return not cell.value
     if name in CAPACITY_ROWS:
         rooms = (assessment.room for assessment in column.assessments)
         return any(isinstance(room, Room) and room.stored_bytes > cell.value for room in rooms)
@@ -70,7 +74,7 @@ def _find_best(table: DesignTable, name: str) -> Column | None:
     is_lower = find_row(name).better == "lower"
     rivals = [
         (cell.value, column)
-        for column in list_contenders(table.columns, name)
+        for column in list_contenders(table.candidates, name)
         if (cell := column.cells.get(name)) and cell.value is not None and cell.is_comparable
         if not _has_failed_repair(cell)
     ]

@@ -60,7 +60,7 @@ class CacheSettings:
 
 def count_full_speed_imports(cluster: ClusterConfig) -> int | None:
     """The number of machines of a rack that can receive from other racks at full speed; None if all can."""
-    network, machines = cluster.network, cluster.machines_per_rack
+    network, machines = cluster.network, cluster.max_rack_size
     if not isinstance(network, TreeNetwork):
         return None
     if network.uplink is not None:

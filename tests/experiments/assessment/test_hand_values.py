@@ -16,7 +16,7 @@ from feitian_sim.experiments.assessment.model import Section
 from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.experiments.assessment.switch import measure_switch
 from feitian_sim.scenario import load
-from feitian_sim.scenario.design_rows import DESIGN_ROWS, PREFIX, split_row_name
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, PREFIX, PURCHASE_ROWS, UNTIL_FULL, split_row_name
 from tests.support.hand_cluster import COPY_S, DETECTION_S, write_scenario
 
 
@@ -214,7 +214,8 @@ def create_design(tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Des
 
 def test_every_row_has_a_hand_value() -> None:
     covered = {split_row_name(PREFIX + name)[0] for case in CASES.values() for name in case.values}
-    assert covered == set(DESIGN_ROWS), "add a value for each new row to CASES"
+    # The rows that need a growth have theirs in test_purchase.py.
+    assert covered == set(DESIGN_ROWS) - {UNTIL_FULL, *PURCHASE_ROWS}, "add a value for each new row to CASES"
 
 
 @pytest.mark.parametrize("name", CASES)

@@ -89,11 +89,12 @@ CASES = {
         "hardware.request",
     ),
     "assess": Case(
-        CELL + f"show: [{USABLE}]\nfuxi: {{}}\n",
-        f"assess --vary pangu.replicas=1,2 --incidents disk --quick --all --baseline 2 --objective {USABLE}",
+        CELL.replace("bytes: 8GiB", "bytes: 8GiB, growth: 1%/month") + f"show: [{USABLE}]\nfuxi: {{}}\n",
+        f"assess --vary pangu.replicas=1,2 --incidents disk --quick --all --baseline 2 --objective {USABLE} "
+        "--buy-for 1month --buy racks",
         lambda path, **more: feitian_sim.assess(
             path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, survey=True, baseline="2", objective=USABLE,
-            **more,
+            buy_for="1month", buy="racks", **more,
         ),
         "",
     ),

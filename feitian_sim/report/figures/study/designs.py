@@ -1,9 +1,10 @@
-"""The figures of a table of designs: the recovery after each incident, and how power outages add to the yearly risk."""
+"""The figures of a table of designs: the data against the capacities, the recovery, and the risk of power outages."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import cycle
 from typing import NamedTuple
 
 import numpy as np
@@ -11,17 +12,31 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, NullFormatter
 
 from feitian_sim.experiments.assessment.model import Missing, UnitLoss
+from feitian_sim.experiments.assessment.rows import USABLE
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import format_probability, format_quantity
+from feitian_sim.kernel.number_format import MONTHS, format_probability, format_quantity
+from feitian_sim.kernel.units import SECOND, YEAR
 from feitian_sim.report.data.series import Floats, Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, draw_named
 from feitian_sim.report.figures.drawing.gallery import Gallery
-from feitian_sim.report.figures.drawing.style import PAGE_IN, SeriesStyle, choose_styles, paper_style
+from feitian_sim.report.figures.drawing.style import (
+    DASH_DOT,
+    DASHED,
+    DOTTED,
+    MARK_GREY,
+    PAGE_IN,
+    SOLID,
+    STATE_GREY,
+    SeriesStyle,
+    choose_styles,
+    paper_style,
+)
 from feitian_sim.report.figures.drawing.units import Scale, choose_byte_scale, run_time
 from feitian_sim.report.plots import Plotter, as_list
-from feitian_sim.report.sections.design_rows import name_incident
+from feitian_sim.report.sections.design_rows import name_incident, name_level
+from feitian_sim.scenario.design_rows import UNTIL_FULL
 
 #: The axis of power outages in a year goes from 0.001 to 10.
 _FIRST_POWER = -3
@@ -31,6 +46,9 @@ _YEARLY_ROW = "design.yearly_loss_ratio"
 _OUTAGE_ROW = "design.outage_loss_ratio"
 _PLAIN = Scale(1.0, "")
 _CURVE_POINTS = 121
+_YEAR_S = YEAR / SECOND
+#: The time axis does not follow a design that is full only later than this.
+_MAX_PLANNED_S = 15 * _YEAR_S
 _MARKERS_PER_LINE = 4
 _MAX_NAME_WORDS = 4
 
@@ -185,7 +203,60 @@ def _is_lower_bound(column: Column, row: str) -> bool:
     return row in column.cells and column.cells[row].is_lower_bound
 
 
-FIGURES = {"recovery": draw_recovery, "outages": draw_outages}
+def draw_capacity(table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
+    """Draw the growing data, and each design's capacity with room to rebuild up to the day on which it is full."""
+    known = [
+        (design, forecast, cell)
+        for design in designs
+        if (forecast := design.column.forecast) and (cell := design.column.cells.get(USABLE)) and cell.value is not None
+    ]
+    if not known:
+        return Omitted("no design has both a capacity and pangu.dataset.growth")
+    full_s = [design.column.cells[UNTIL_FULL].value or 0.0 for design, _, _ in known]
+    end_s = 1.15 * max(_YEAR_S / 2, table.buy_for_s or 0.0, *(min(time_s, _MAX_PLANNED_S) for time_s in full_s))
+    times_s = np.linspace(0.0, end_s, _CURVE_POINTS)
+    forecasts = list(dict.fromkeys(forecast for _, forecast, _ in known))
+    top_bytes = 1.15 * max(max(cell.value or 0.0, forecast.today_bytes) for _, forecast, cell in known)
+    (panel_name,) = layout.select(["capacity"])
+    builder = replace(layout, width_in=layout.width_in or PAGE_IN).create_builder(1, 2.0, columns=1)
+    builder.label_break = " "
+    time_scale = Scale(_YEAR_S / 12, "months") if end_s < 5 * _YEAR_S else Scale(_YEAR_S, "years")
+    byte_scale = choose_byte_scale(top_bytes)
+    with paper_style():
+        panel = builder.add_panel(panel_name, time_scale, byte_scale, "user data")
+        for forecast, dash in zip(forecasts, cycle((SOLID, DASHED, DOTTED, DASH_DOT))):
+            data_bytes = np.array([float(forecast.growth.grow(forecast.today_bytes, time_s)) for time_s in times_s])
+            label = f"data: {format_quantity(forecast.today_bytes, 'B')}, growing by {forecast.growth}"
+            builder.mark(label, panel.draw_line(label, Series(times_s, data_bytes), SeriesStyle(STATE_GREY, dash, 2.2)))
+        for (design, _, cell), time_s in zip(known, full_s, strict=True):
+            label = " ".join(
+                filter(None, ("capacity", _name_capacity(table, design), cell.qualifier and f"({cell.qualifier})"))
+            )
+            # A capacity that is exceeded already still needs a line.
+            ends_s = np.array([0.0, min(time_s, end_s) or end_s])
+            line = panel.draw_line(label, Series(ends_s, np.full(2, cell.value)), design.style)
+            line.set_markevery([1] if 0 < time_s < end_s else [])
+            builder.mark(label, line)
+        panel.entries.clear()
+        if table.buy_for_s:
+            line = panel.axes.axvline(table.buy_for_s / time_scale.factor, color=MARK_GREY, lw=0.6, ls=DOTTED)
+            builder.mark(f"bought for {format_quantity(table.buy_for_s, MONTHS)}", line)
+        panel.axes.set(xlim=(0, end_s / time_scale.factor), ylim=(0, top_bytes / byte_scale.factor))
+        panel.axes.set_xlabel(f"time from today ({time_scale.unit})")
+    level = name_level(table.assumptions.reserved_level)
+    caption = f"Each capacity leaves room to rebuild a {level}. A design is full where its line meets the data."
+    return builder.finish("capacity", "Data and capacity over time", caption)
+
+
+def _name_capacity(table: DesignTable, design: _Design) -> str:
+    if table.buy_for_s is not None and design.column is table.columns[0]:
+        return "today"
+    if len(table.candidates) == 1:
+        return "" if table.buy_for_s is None else "after the purchase"
+    return f"with {design.name}"
+
+
+FIGURES = {"capacity": draw_capacity, "recovery": draw_recovery, "outages": draw_outages}
 
 
 def draw_designs(table: DesignTable, width_in: float | None = None) -> Gallery:
