@@ -4,7 +4,7 @@ question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bou
 description: >-
   Run this with `feitian assess`, and add `--buy-for 3years --incidents machine`. By hand, 40 TB grow to 110 TB, and a machine
   holds 19.2 TB at the fill limit. With one machine as room to rebuild, three replicas need at least 19 machines. rs-4-2
-  needs 11, since today's data must fit in both codes while it is converted.
+  needs at least 11, since today's data must fit in both codes while it is converted.
 seed: 42
 # For `feitian run`. An assessment simulates each loss until the repair ends.
 duration: 1h

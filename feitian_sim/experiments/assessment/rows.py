@@ -26,9 +26,11 @@ from feitian_sim.experiments.assessment.model import (
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import compute_metric_interval, mean
 from feitian_sim.kernel.number_format import format_quantity, pluralize
-from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, PURCHASE_ROWS, UNTIL_FULL, name_unit
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, name_unit
 from feitian_sim.scenario.design_rows import LEVELS as LEVELS
 from feitian_sim.scenario.design_rows import PREFIX as PREFIX
+from feitian_sim.scenario.design_rows import PURCHASE_ROWS as PURCHASE_ROWS
+from feitian_sim.scenario.design_rows import UNTIL_FULL as UNTIL_FULL
 from feitian_sim.scenario.design_rows import find_row as find_row
 from feitian_sim.scenario.design_rows import split_row_name as split_row_name
 from feitian_sim.scenario.metrics import MetricTable, build_metric_table

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from feitian_sim.experiments.assessment.choice import is_tie
 from feitian_sim.experiments.assessment.model import RepairOutcome, Room
-from feitian_sim.experiments.assessment.rows import find_row, is_design_row, list_contenders, split_row_name
+from feitian_sim.experiments.assessment.rows import UNTIL_FULL, find_row, is_design_row, list_contenders, split_row_name
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.report.model import Mark
-from feitian_sim.scenario.design_rows import UNTIL_FULL
 
 CAPACITY_ROWS = ("design.capacity_bytes", "design.usable_bytes")
 FILL_ROWS = ("design.worst_fill_ratio", "design.named_fill_ratio")

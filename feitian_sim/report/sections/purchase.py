@@ -7,14 +7,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from feitian_sim.experiments.assessment.rows import USABLE, format_label
+from feitian_sim.experiments.assessment.rows import UNTIL_FULL, USABLE, format_label
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel.measures.phrases import capitalize, join_words
 from feitian_sim.kernel.number_format import DOLLARS, MONTHS, format_number, format_quantity, pluralize
 from feitian_sim.report.model import Cell, Heading, Mark, Row, Table, Tile
 from feitian_sim.report.sections.design_rows import name_level
 from feitian_sim.report.sections.design_table import describe_reserve, tabulate_designs
-from feitian_sim.scenario.design_rows import UNTIL_FULL
 
 #: A later day is not worth a date.
 _MAX_DATED = timedelta(days=36_525)

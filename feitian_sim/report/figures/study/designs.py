@@ -12,7 +12,7 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, NullFormatter
 
 from feitian_sim.experiments.assessment.model import Missing, UnitLoss
-from feitian_sim.experiments.assessment.rows import USABLE
+from feitian_sim.experiments.assessment.rows import UNTIL_FULL, USABLE
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
@@ -36,7 +36,6 @@ from feitian_sim.report.figures.drawing.style import (
 from feitian_sim.report.figures.drawing.units import Scale, choose_byte_scale, run_time
 from feitian_sim.report.plots import Plotter, as_list
 from feitian_sim.report.sections.design_rows import name_incident, name_level
-from feitian_sim.scenario.design_rows import UNTIL_FULL
 
 #: The axis of power outages in a year goes from 0.001 to 10.
 _FIRST_POWER = -3
