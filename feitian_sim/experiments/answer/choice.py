@@ -19,6 +19,8 @@ class Objective:
     label: str
     unit: str
     better: Direction
+    #: Whether chance plays no part in it, as in a price.
+    is_exact: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -115,7 +117,9 @@ def _optimise(
     reason = f"{best if tied else 'it'} has the {superlative} {objective.label} ({value}){scope}"
     sentences = [f"Choose {join_words([best, *tied], 'or')}: {reason}."]
     if tied:
-        sentences.append(f"The runs do not separate it from {join_words(tied)}.")
+        sentences.append(
+            f"{'It is the same with' if objective.is_exact else 'The runs do not separate it from'} {join_words(tied)}."
+        )
     if unranked := [candidate.name for candidate in candidates if candidate.name not in values]:
         sentences.append(f"There is no value to compare for {join_words(unranked)}.")
     return Choice((best, *tied), tuple(sentences))

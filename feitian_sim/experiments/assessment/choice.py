@@ -67,7 +67,10 @@ def choose_design(
     if objective is not None:
         row = define_row(objective, metrics)
         goal = Objective(
-            label=format_label(table, row), unit=get_display_unit(row), better=get_direction(objective, metrics)
+            label=format_label(table, row),
+            unit=get_display_unit(row),
+            better=get_direction(objective, metrics),
+            is_exact=objective in PURCHASE_ROWS,
         )
 
     def are_tied(best: str, other: str) -> bool:

@@ -150,10 +150,11 @@ class PurchaseSearch:
         assert enough is not None
         assert enough.design is not None
         enough.design.notify = notify
-        return Bought(self._describe(enough.count), enough.design, enough.rooms[0])
+        return Bought(self._describe(enough.count, enough.design), enough.design, enough.rooms[0])
 
-    def _describe(self, count: int) -> Purchase:
+    def _describe(self, count: int, design: Design) -> Purchase:
         own = self._order.own
+        cluster = design.loaded.scenario.cluster
         machine = self._kind.bought
         added_count = count * self._machines_per_unit
         assert self._config.dataset is not None
@@ -163,6 +164,7 @@ class PurchaseSearch:
             price_usd=own.price_usd + added_count * self._cluster.costs.price_machine(machine),
             added_count=added_count,
             rack_count=count if self._buys_racks else 0,
+            rack_size=cluster.max_rack_size if cluster.has_known_rack else 0,
             machine=describe_disks([machine], machine.disk_count),
             today_bytes=self._config.dataset.bytes,
             needed_bytes=self._order.needed_bytes,
@@ -273,7 +275,7 @@ class PurchaseSearch:
     def _explain_failure(self, trial: _Trial) -> str:
         level = self._order.reserved_level
         has_fixed_racks = not self._buys_racks and self._cluster.has_known_rack
-        units = self._order.unit
+        units: str = self._order.unit
         if has_fixed_racks:
             units += f" in the existing {pluralize(len(self._cluster.rack_names), 'rack')}"
         if not trial.rooms:

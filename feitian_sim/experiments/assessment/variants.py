@@ -115,7 +115,11 @@ def _fix_growing_data(study: Study, today: Point) -> Study:
         # A variant may ask what holds if today's cluster is fuller.
         fill_ratio = dataset.fill / current.fill if dataset.fill and current.fill else 1
         if (data_bytes := round(current.bytes * fill_ratio)) != dataset.bytes:
-            variants[point] = reload(variant, f"pangu.dataset.bytes={data_bytes}B", lint=False)
+            settings = [f"pangu.dataset.bytes={data_bytes}B"]
+            if dataset.fill is None:
+                # The listed fills are those of today's redundancy.
+                settings.append("cluster.added.rebalanced=true")
+            variants[point] = reload(variant, *settings, lint=False)
     return replace(study, variants=variants)
 
 

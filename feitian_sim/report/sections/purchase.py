@@ -49,6 +49,8 @@ def list_decision_tiles(table: DesignTable, today: datetime | None) -> list[Tile
 
 def tabulate_differences(table: DesignTable) -> Table:
     """Return the table of designs without the rows that are equal in all columns, unless they miss a requirement."""
+    from feitian_sim.experiments.assessment.room import describe_limit
+
     whole = tabulate_designs(table)
     assessed = [number for number, column in enumerate(table.columns, 1) if column.assessments]
     rows: list[Row | Heading] = []
@@ -67,7 +69,7 @@ def tabulate_differences(table: DesignTable) -> Table:
         f"under today's workloads. {describe_reserve(table)} "
     )
     if (chosen := _find_chosen(table)) is not None and chosen.setup is not None:
-        legend += f"Prices: {chosen.setup.prices}. "
+        legend += f"After the purchase, {describe_limit(chosen.assessments[0].room)}. Prices: {chosen.setup.prices}. "
     legend += whole.legend
     return replace(whole, title="Rows that differ", rows=rows, legend=legend, is_summary=False, is_beside_figure=True)
 
@@ -128,6 +130,8 @@ def _describe_purchase(table: DesignTable, column: Column) -> Iterator[str]:
     design = f", and use {column.name}" if len(table.candidates) > 1 else ""
     price = format_quantity(purchase.price_usd, DOLLARS)
     yield f"Buy {join_words(parts)}, for {price}{design}." if parts else f"Buy nothing{design}."
+    if purchase.added_count and purchase.rack_size and not purchase.rack_count:
+        yield f"The machines go to the smallest existing racks. The largest rack then has {purchase.rack_size:,} machines."
 
 
 def _describe_capacity_after(table: DesignTable, column: Column) -> str:

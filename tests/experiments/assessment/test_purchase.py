@@ -11,6 +11,8 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.assessment.study import Assess
+from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.hardware.prices import price_new_hardware
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import MONTHS, format_quantity
@@ -189,7 +191,8 @@ def test_the_report_opens_with_the_decision_and_has_no_ids(two_codes):
     assert isinstance(rows, Table)
     assert not others
     assert decision.sentences[1] == "Buy 1 machine with 2 disks of 4 TB, for $1,200, and use coded."
-    assert "for today's data in both codes" in decision.sentences[2]
+    assert decision.sentences[2].endswith("The largest rack then has 3 machines.")
+    assert "for today's data in both codes" in decision.sentences[3]
     assert PRICE in rows.metrics
     assert "design.tolerated_disks_count" not in rows.metrics
     assert not re.search(r"design\.\w", " ".join([*decision.sentences, rows.legend]))
@@ -204,6 +207,18 @@ def test_a_plain_table_has_the_time_until_full_of_todays_data(tmp_path):
     table = assess(path, vary={"cluster.racks": [5, 6]}).table
     # 12 TB of data. Four of five racks hold 17.07 TB, and five of six 21.33 TB.
     assert list(table.loc[UNTIL_FULL] / MONTH_S) == pytest.approx([5.07, 9.33], rel=0.03)
+
+
+def test_listed_fills_give_todays_data_to_another_code(tmp_path):
+    (tmp_path / "list.csv").write_text("rack,fill\n" + "".join(f"r{n // 2},{40 + n}%\n" for n in range(10)))
+    path = write(tmp_path, {"machine_list": {"file": "list.csv"}}, dataset={"growth": "4%/month"})
+    request = StudyRequest(scenario=path, params=Assess(), axes={"pangu.redundancy": ("replicas-3", "rs-3-2")})
+    study = Assess().prepare(request)
+    # 44.5 % of 80 TB, in three replicas.
+    assert [variant.scenario.pangu.dataset.bytes / TB for variant in study.variants.values()] == pytest.approx(
+        [11.867] * 2, rel=1e-3
+    )
+    assert not [warning for warning in study.diagnostics if "fill" in warning.message]
 
 
 @pytest.mark.slow
