@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, NoReturn
 
 from pydantic import BaseModel
 
@@ -137,7 +137,12 @@ def check_repeated(results: Results, run: FinishedRun, digest: str) -> None:
     """Raise EnvironmentFailure if a replay's ``digest`` differs from that of the stored run."""
     if digest != run.digest:
         reject_other_code(results.directory, f"simulates its run differently (digest {digest}, not {run.digest})")
-        raise EnvironmentFailure(
-            f"{results.directory} cannot be repeated: its digest was {run.digest}, now it is {digest}; its "
-            "scenario, a file that it reads, or a library has changed since: restore that, or run the scenario again"
-        )
+        reject_repetition(results, f"its digest was {run.digest}, now it is {digest}")
+
+
+def reject_repetition(results: Results, difference: str) -> NoReturn:
+    """Raise EnvironmentFailure for a replay that differs from a run which this code has stored."""
+    raise EnvironmentFailure(
+        f"{results.directory} cannot be repeated: {difference}; its scenario, a file that it reads, or a library has "
+        "changed since: restore that, or run the scenario again"
+    )

@@ -1,6 +1,7 @@
 """``feitian why``: traces an event in a finished run back to its root cause.
 
-Runs are deterministic, so causes are recorded in a replay, and ordinary runs have no recording overhead.
+Runs are deterministic, so causes are recorded in a replay, and ordinary runs have no recording overhead. The replay ends
+soon after the event, unless the chain has a call that is still unanswered: a late answer tells what held the server up.
 """
 
 from __future__ import annotations
@@ -20,15 +21,13 @@ from feitian_sim.experiments.replay.cause_lines import (
     format_text,
     format_unfolded_chain,
 )
-from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, list_finished_runs, reload_scenario
+from feitian_sim.experiments.replay.partial_replay import replay_to_fact
+from feitian_sim.experiments.replay.repetition import FinishedRun, list_finished_runs, reload_scenario
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RecordedFact
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
-from feitian_sim.experiments.runs.single_run import Done, run_once
-from feitian_sim.experiments.studies.other_code import explain_rejected_scenario, reject_other_code
+from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.faults.facts import FaultStarted
-from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Unfinished
-from feitian_sim.kernel.measures.tables import open_columns
+from feitian_sim.kernel import SECOND, EnvironmentFailure, FactTables, ScenarioError, Unfinished
 from feitian_sim.kernel.tracing.cause_chain import CauseChains
 from feitian_sim.kernel.tracing.causes import OPERATION, ROOT, Causes, Step
 from feitian_sim.runtime.custom_classes import shorten_kind
@@ -103,23 +102,18 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
         reported = lookup.request(name)
     else:
         reported = lookup.find_last_about(requested, name)
-    reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
-    with explain_rejected_scenario(results.directory):
-        done = run_once(
-            loaded, stored_run.number, reporter, 0, causes=causes, keep_violated=True, may_refine=stored_run.may_refine
-        )
-    check_repeated(results, stored_run, done.record.digest)
-    _check_same_rows(results, stored_run, reported.kind, causes)
-    fields = done.facts.read_row(*reported)
-    step = causes.fact_steps[reported.kind][reported.row]
-    now_ns = causes.times[step]
+    loads = tuple(load_names(loaded.scenario.load))
+
+    def is_explained(facts: FactTables) -> bool:
+        chains = CauseChains(causes, loads)
+        _trace_fact(chains, causes, facts, reported)
+        return not chains.has_met_open_call
+
+    facts = replay_to_fact(results, stored_run, loaded, reported, causes, is_explained, listener)
+    steps = _trace_fact(CauseChains(causes, loads), causes, facts, reported)
+    fields = facts.read_row(*reported)
+    now_ns = causes.times[causes.fact_steps[reported.kind][reported.row]]
     started_ns = _read_start_ns(fields, now_ns)
-    chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
-    if reported.kind == Unfinished.kind:
-        # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
-        label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
-        step = chains.find_last_call(label, fields["start_ns"])
-    steps = list(chains.trace_back(step, started_ns))
     return Why(
         name=results.name,
         directory=results.directory,
@@ -128,16 +122,21 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
         time_s=now_ns / SECOND,
         fields=fields,
         lasted_s=None if started_ns is None else (now_ns - started_ns) / SECOND,
-        hops=tuple(build_hops(steps, _create_fact_formatter(causes, done, steps, reported))),
+        hops=tuple(build_hops(steps, _create_fact_formatter(causes, facts, steps, reported))),
         root=_describe_root(steps[-1], results, loaded),
     )
 
 
-def _check_same_rows(results: Results, run: FinishedRun, kind: str, causes: Causes) -> None:
-    """Reject a kind of fact whose rows other code numbered differently. The digest covers only the canonical kinds."""
-    stored = open_columns(run.folder / "facts" / f"{kind}.parquet")
-    if len(stored["time_s"]) != len(causes.fact_steps.get(kind, ())):
-        reject_other_code(results.directory, f"records other facts of the kind {kind}")
+def _trace_fact(chains: CauseChains, causes: Causes, facts: FactTables, reported: RecordedFact) -> list[Step]:
+    """Return the steps from a fact back to its root cause."""
+    fields = facts.read_row(*reported)
+    step = causes.fact_steps[reported.kind][reported.row]
+    started_ns = _read_start_ns(fields, causes.times[step])
+    if reported.kind == Unfinished.kind:
+        # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
+        label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
+        step = chains.find_last_call(label, fields["start_ns"])
+    return list(chains.trace_back(step, started_ns))
 
 
 def list_examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
@@ -163,7 +162,7 @@ def _read_start_ns(fields: dict[str, Any], now_ns: int) -> int | None:
 
 
 def _create_fact_formatter(
-    causes: Causes, done: Done, steps: list[Step], reported: RecordedFact
+    causes: Causes, facts: FactTables, steps: list[Step], reported: RecordedFact
 ) -> Callable[[int], tuple[str, ...]]:
     """Return a function that formats the facts emitted in a step, omitting the many per-operation facts."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
@@ -173,9 +172,7 @@ def _create_fact_formatter(
         if fact_type.canonical and not fact_type.is_root and "start_ns" not in fact_type.field_names:
             for row in np.flatnonzero(np.isin(np.frombuffer(reported_in, dtype=np.int32), numbers)).tolist():
                 if (kind, row) != reported:
-                    texts_by_step.setdefault(reported_in[row], []).append(
-                        format_fact(kind, done.facts.read_row(kind, row))
-                    )
+                    texts_by_step.setdefault(reported_in[row], []).append(format_fact(kind, facts.read_row(kind, row)))
     return lambda step: tuple(texts_by_step.get(step, ())[:_MAX_FACTS])
 
 

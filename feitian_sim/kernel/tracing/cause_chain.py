@@ -45,6 +45,8 @@ class CauseChains:
     def __init__(self, causes: Causes, loads: tuple[str, ...]) -> None:
         self._causes = causes
         self._loads = loads
+        #: Whether a chain has met a call without an answer. It may then change if the run goes on.
+        self.has_met_open_call = False
         calls = causes.calls
         self._callers, self._sent, self._ended = (
             _view_as_column(steps) for steps in (calls.callers, calls.sent, calls.ended)
@@ -138,6 +140,7 @@ class CauseChains:
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
             return calls.answered[call]
+        self.has_met_open_call |= not calls.answered[call]
         arrived = calls.arrived[call]
         if not arrived:
             return calls.sent[call]
@@ -145,6 +148,7 @@ class CauseChains:
         in_flight &= (self._ended == 0) | (self._ended > gave_up)
         for nested in np.flatnonzero(in_flight).tolist():
             if nested not in requested and arrived in takewhile(arrived.__le__, self._walk_work_back(calls.sent[nested])):
+                self.has_met_open_call |= not calls.ended[nested]
                 return calls.ended[nested] or self._explain_missing_reply(nested, gave_up, [*requested, call])
         return arrived
 

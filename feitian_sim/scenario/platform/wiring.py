@@ -510,17 +510,21 @@ class Platform:
         attempt: with ``may_refine``, a batched run may start again, with a new ``sim`` and new ``facts``. If there are
         ``needed_values``, it does so only for the sake of these metric values.
         """
-        result = self._attempt(keep_violated, prepare)
-        if self.batched is None:
-            return result
-        from feitian_sim.scenario.platform.refinement import refine
-
         arguments = self._arguments
-        loaded, refinements = refine(self._loaded, result.shortfalls if may_refine else (), needed_values)
-        if not refinements and arguments.observers == _Observers():
-            return result
-        # Free the memory before the next table is placed.
-        del result
+        is_observed = arguments.observers != _Observers()
+        if self.batched is None or not (may_refine or is_observed):
+            return self._attempt(keep_violated, prepare)
+        loaded = self._loaded
+        refinements: Sequence[Refined] = ()
+        if may_refine:
+            from feitian_sim.scenario.platform.refinement import refine
+
+            result = self._attempt(keep_violated, prepare)
+            loaded, refinements = refine(self._loaded, result.shortfalls, needed_values)
+            if not refinements and not is_observed:
+                return result
+            # Free the memory before the next table is placed.
+            del result
         self.dissolve()
         gc.collect()
         self._arguments = arguments

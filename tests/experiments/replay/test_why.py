@@ -10,9 +10,12 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.replay import why as why_module
 from feitian_sim.experiments.replay.why import why
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from feitian_sim.kernel.measures.tables import read_columns, write_columns
+from feitian_sim.kernel.tracing.causes import Causes
 from tests.support.paths import TEST_DATA
 from tests.support.studies import run
 
@@ -149,7 +152,40 @@ def test_a_run_with_another_digest_is_rejected_with_both_digests(writes: Path, t
     document["digests"] = ["0123"]
     manifest.write_text(json.dumps(document))
     with pytest.raises(EnvironmentFailure, match=r"its digest was 0123, now it is .*; its scenario, .* has changed"):
-        why(tmp_path / "other", "request", "3")
+        why(tmp_path / "other", "fact", "zhongkui.totals:0")
+
+
+def _record_causes(monkeypatch) -> list[Causes]:
+    recorded = []
+    monkeypatch.setattr(why_module, "Causes", lambda: recorded.append(Causes()) or recorded[-1])
+    return recorded
+
+
+@pytest.mark.slow
+def test_a_run_is_repeated_only_up_to_the_fact(writes: Path, monkeypatch) -> None:
+    recorded = _record_causes(monkeypatch)
+    early = why(writes, "request", "ingest:3")
+    assert early.time_s < recorded[0].times[-1] / 1e9 + 1e-9 <= early.time_s + 1
+    assert len(recorded[0]) < Results(writes).manifest["runs_finished"][0]["events"] / 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("change", ["value", "lost row", "added kind"])
+def test_a_run_that_differs_before_the_fact_is_rejected(writes: Path, tmp_path: Path, change: str, monkeypatch) -> None:
+    monkeypatch.setattr("feitian_sim.experiments.replay.partial_replay.name_other_code", lambda _: "")
+    other = shutil.copytree(writes, tmp_path / "other")
+    path = next(other.glob("runs/base/*/facts/faults.started.parquet"))
+    columns = read_columns(path)
+    if change == "value":
+        columns["time_s"] = columns["time_s"] + 1e-9
+    elif change == "lost row":
+        columns = {name: column[1:] for name, column in columns.items()}
+    else:
+        path = path.with_stem("faults.other")
+    write_columns(path, columns)
+    table = Results(writes).table("pangu.operation")
+    with pytest.raises(EnvironmentFailure, match=f"its fact {path.stem}:0 differs from the stored one"):
+        why(other, "fact", f"pangu.operation:{table.index[table.time_s > 2][0]}")
 
 
 @pytest.mark.slow
@@ -164,3 +200,20 @@ def test_the_command_prints_the_chain_and_what_can_be_asked(writes: Path, capsys
     document = json.loads(capsys.readouterr().out)
     assert document["root"].startswith(POWER)
     assert document["chain"][-1]["time_s"] == 10.0
+
+
+@pytest.mark.slow
+def test_the_replay_waits_for_the_late_answer_that_explains_a_timeout(tmp_path: Path, monkeypatch) -> None:
+    slow = "  - {kind: machine-slow, at: 1500ms, duration: 5s, factor: 100000, target: {machine: r%d/m0}}\n"
+    (tmp_path / "slow.yaml").write_text(
+        "name: slow\nduration: 12s\npangu: {}\n"
+        "cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 1, disk: ssd-1tb}, clients: {machines: 1}}\n"
+        "load: [{kind: write, name: ingest, file_size: 1MiB, arrival: {kind: constant, rate: 1/s}}]\n"
+        "faults:\n" + "".join(slow % rack for rack in range(3))
+    )
+    results = run(tmp_path / "slow.yaml", output=tmp_path).directory
+    recorded = _record_causes(monkeypatch)
+    found = why(results, "fact", "nuwa.deposed:0")
+    # The server answers only when the fault has ended, at 6.5 s.
+    assert found.time_s < 5 < 6.5 < max(hop.step.time_ns for hop in found.hops) / 1e9
+    assert recorded[0].times[-1] / 1e9 < 11
