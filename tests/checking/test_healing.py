@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
@@ -146,8 +148,30 @@ def test_a_seed_is_repeated_in_another_process_under_the_same_limits(monkeypatch
     generator = TrialGenerator(load(CHECKS / "nuwa.yaml"), "none")
     generator.limits = {"events": 100}
     monkeypatch.setattr("feitian_sim.experiments.check.run_trial.measure_limits", lambda *_: {})
-    assert evaluate_trial(generator, generator.draw_trial(0)).invariant == "G9"
-    assert check_repeatable(generator, 0) == []
+    finding = evaluate_trial(generator, generator.draw_trial(0))
+    assert finding.invariant == "G9"
+    assert check_repeatable(generator, {0: finding.digest}) == []
+
+
+@pytest.mark.release
+def test_one_other_process_repeats_all_seeds_and_a_difference_names_its_seed(monkeypatch):
+    generator = TrialGenerator(load(CHECKS / "nuwa.yaml", ["check.limits={events: 1500}"]), "none")
+    searched = {seed: evaluate_trial(generator, generator.draw_trial(seed)).digest for seed in range(3)}
+    assert len({*searched.values()}) == 3
+    children, run = [], subprocess.run
+
+    def run_and_change_last_digest(*arguments, **options):
+        children.append(done := run(*arguments, **options))
+        done.stdout = done.stdout.replace(searched[2], "other")
+        return done
+
+    monkeypatch.setattr(subprocess, "run", run_and_change_last_digest)
+    first, second = check_repeatable(generator, searched | {0: "earlier"})
+    assert first.startswith("seed 0 gives different digests: the search earlier,")
+    assert second.startswith("seed 2 ")
+    assert "another process other;" in second
+    assert check_repeatable(generator, {}) == []
+    assert len(children) == 1
 
 
 @pytest.mark.slow

@@ -115,7 +115,7 @@ def conclude(
     notify: Callable[[str], None] = lambda _: None,
 ) -> Checked:
     """Repeat the first ``double`` seeds, and shrink the first failures into ``output`` unless it is None."""
-    leaks = [where for seed in sorted(found.digests)[:double] for where in check_repeatable(generator, seed)]
+    leaks = check_repeatable(generator, dict(sorted(found.digests.items())[:double]))
     return Checked(generator, found, [] if output is None else _shrink_and_save(generator, found, output, notify), leaks)
 
 

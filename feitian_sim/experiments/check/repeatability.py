@@ -1,7 +1,7 @@
-"""Checks that a seed is deterministic: runs it twice in this process, and once with another ``PYTHONHASHSEED``.
+"""Checks that seeds are deterministic: repeats each twice in this process, and once with another ``PYTHONHASHSEED``.
 
 Rerunning in the same process exposes state left behind by an earlier run. The second process exposes dependence on the
-iteration order of string sets.
+iteration order of string sets. It runs all seeds, in reverse order, so that each follows other runs than it does here.
 """
 
 from __future__ import annotations
@@ -25,22 +25,31 @@ from feitian_sim.scenario.source.in_memory import InMemory
 _HASH_SEEDS = ("11", "12")
 
 
-def check_repeatable(generator: TrialGenerator, seed: int) -> list[str]:
-    """Run a seed three times, and return a message if the digests differ; otherwise an empty list."""
-    trial = generator.draw_trial(seed)
-    first = evaluate_trial(generator, trial)
-    digests = {"this process": first.digest, "this process again": evaluate_trial(generator, trial).digest}
+def check_repeatable(generator: TrialGenerator, searched: Mapping[int, str]) -> list[str]:
+    """Repeat seeds, and return a message for each whose digests differ. ``searched``: their digests in the search."""
+    digests: dict[int, dict[str, str]] = {}
+    limits: dict[int, Mapping[str, int] | None] = {}
+    for seed, digest in searched.items():
+        trial = generator.draw_trial(seed)
+        first, second = evaluate_trial(generator, trial), evaluate_trial(generator, trial)
+        digests[seed] = {"the search": digest, "this process": first.digest, "this process again": second.digest}
+        limits[seed] = first.limits
     # A class that was passed from Python exists in no other process.
-    if not ((classes := get_active_classes()) and classes.given):
-        digests["another process"] = _compute_digest_in_child(generator, seed, first.limits)
-    if len({*digests.values()}) == 1:
-        return []
+    if searched and not ((classes := get_active_classes()) and classes.given):
+        for seed, digest in _compute_digests_in_child(generator, dict(reversed(limits.items()))).items():
+            digests[seed]["another process"] = digest
+    return [_describe_difference(seed, found) for seed, found in digests.items() if len({*found.values()}) > 1]
+
+
+def _describe_difference(seed: int, digests: Mapping[str, str]) -> str:
     text = ", ".join(f"{where} {digest[:16]}" for where, digest in digests.items())
-    return [f"seed {seed} gives different digests: {text}; `feitian diff` finds the first event that differs"]
+    return f"seed {seed} gives different digests: {text}; `feitian diff` finds the first event that differs"
 
 
-def _compute_digest_in_child(generator: TrialGenerator, seed: int, limits: Mapping[str, int] | None) -> str:
-    """Return the seed's digest from another process. ``limits``: those that stopped it here, if any."""
+def _compute_digests_in_child(
+    generator: TrialGenerator, limits: Mapping[int, Mapping[str, int] | None]
+) -> dict[int, str]:
+    """Return the digests of seeds from another process. ``limits``: by seed, those that stopped it here, if any."""
     # A hash seed other than this process's.
     own_hash_seed = os.environ.get("PYTHONHASHSEED", "")
     variables = build_child_environment() | {
@@ -52,22 +61,26 @@ def _compute_digest_in_child(generator: TrialGenerator, seed: int, limits: Mappi
         __name__,
         str(generator.loaded.origin),
         generator.profile,
-        str(seed),
         json.dumps(limits),
+        json.dumps(list(map(str, generator.loaded.data_dirs))),
         *generator.loaded.overrides,
     ]
     text = generator.loaded.in_memory.text if generator.loaded.in_memory else ""
     done = subprocess.run(command, input=text, env=variables, capture_output=True, text=True, check=False)
-    return done.stdout.strip() if not done.returncode else f"failed: {done.stderr[-200:]}"
+    if done.returncode:
+        return dict.fromkeys(limits, f"failed: {done.stderr[-200:]}")
+    # The lines before the last are what a user's class has printed.
+    return dict(zip(limits, json.loads(done.stdout.splitlines()[-1]), strict=True))
 
 
 def main() -> None:
-    """Entry point of the determinism check's subprocess: print the digest of one seed."""
-    path, profile, seed, limits, *overrides = sys.argv[1:]
+    """Entry point of the determinism check's subprocess: print the digests of some seeds."""
+    path, profile, limits, data, *overrides = sys.argv[1:]
     origin = InMemory(sys.stdin.read(), Path(path).parent) if Path(path).name == DICT_NAME else path
-    generator = TrialGenerator(load(origin, overrides), profile)
-    trial = replace(generator.draw_trial(int(seed)), limits=json.loads(limits))
-    sys.stdout.write(evaluate_trial(generator, trial).digest)
+    generator = TrialGenerator(load(origin, overrides, data=tuple(map(Path, json.loads(data)))), profile)
+    trials = (replace(generator.draw_trial(int(seed)), limits=own) for seed, own in json.loads(limits).items())
+    digests = [evaluate_trial(generator, trial).digest for trial in trials]
+    sys.stdout.write(f"\n{json.dumps(digests)}")
 
 
 if __name__ == "__main__":
