@@ -63,6 +63,18 @@ def test_run_of_pangu_with_figures_imports_no_other_subsystem(tmp_path: Path) ->
     assert {"sqlglot", "duckdb"}.isdisjoint(modules)
 
 
+@pytest.mark.slow
+def test_intervals_by_students_t_do_not_import_scipy_stats() -> None:
+    code = """
+import sys
+from feitian_sim.experiments.compare.paired import compute_critical_value
+from feitian_sim.experiments.results.statistics import compute_confidence_interval
+assert round(compute_critical_value(1, 2), 3) == round(compute_confidence_interval([-1, -1, 2])[1], 3) == 4.303
+assert "scipy.stats" not in sys.modules
+"""
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
 @pytest.mark.parametrize("subsystem", SUBSYSTEMS, ids=lambda subsystem: subsystem.name)
 def test_references_of_a_declaration_exist_and_loads_have_the_declared_kind(subsystem) -> None:
     assert subsystem.config.model_fields

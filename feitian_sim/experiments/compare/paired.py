@@ -21,6 +21,7 @@ from feitian_sim.experiments.results.statistics import (
     CONFIDENCE,
     compute_confidence_interval,
     compute_metric_interval,
+    compute_t_quantile,
     mean,
 )
 from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
@@ -115,12 +116,12 @@ def compute_critical_value(variants: int, freedom: int, confidence: float = CONF
     For a single comparison, this is Student's t value. With probability ``confidence``, it bounds the largest absolute
     value of ``variants`` t variables that have ``freedom`` degrees of freedom and pairwise correlation one half.
     """
-    from scipy.optimize import brentq
-    from scipy.stats import multivariate_t, t
-
-    alone = float(t.ppf((1 + confidence) / 2, freedom))
+    alone = compute_t_quantile((1 + confidence) / 2, freedom)
     if variants == 1:
         return alone
+    from scipy.optimize import brentq
+    from scipy.stats import multivariate_t
+
     shape = np.full((variants, variants), 0.5) + 0.5 * np.eye(variants)
     law = multivariate_t(shape=shape, df=freedom)
     edge = np.ones(variants)
@@ -130,7 +131,7 @@ def compute_critical_value(variants: int, freedom: int, confidence: float = CONF
         return float(inside) - confidence
 
     # Bonferroni's bound is an upper bound.
-    above = float(t.ppf(1 - (1 - confidence) / (2 * variants), freedom)) * 1.02
+    above = compute_t_quantile(1 - (1 - confidence) / (2 * variants), freedom) * 1.02
     return float(brentq(measure_excess_coverage, alone, above, xtol=1e-3))
 
 

@@ -46,13 +46,13 @@ def _estimate_total(sizes: Floats) -> Estimate:
     The interval is that of Fay and Feuer (Statistics in Medicine, 1997). If all sizes are 1, it is the exact Poisson
     interval. Without incidents, the upper end is that for a count of zero.
     """
-    from scipy.stats import gamma  # over a second of import
+    from scipy.special import gammaincinv  # the gamma quantile; scipy.stats takes over a second to import
 
     total, squares = math.fsum(sizes), math.fsum(sizes * sizes)
     largest, tail = float(sizes.max(initial=1.0)), (1 - CONFIDENCE) / 2
     more, more_squares = total + largest, squares + largest * largest
-    high = float(gamma.ppf(1 - tail, more * more / more_squares, scale=more_squares / more))
+    high = float(gammaincinv(more * more / more_squares, 1 - tail)) * (more_squares / more)
     if not total:
         return Estimate(0.0, 0.0, high, 0.0)
     effective = total * total / squares
-    return Estimate(total, float(gamma.ppf(tail, effective, scale=squares / total)), high, effective)
+    return Estimate(total, float(gammaincinv(effective, tail)) * (squares / total), high, effective)

@@ -44,6 +44,13 @@ def mean(values: Sequence[float]) -> float:
     return found
 
 
+def compute_t_quantile(probability: float, freedom: int) -> float:
+    """Return a quantile of Student's t distribution with ``freedom`` degrees of freedom."""
+    from scipy.special import stdtrit  # scipy.stats takes over a second to import
+
+    return float(stdtrit(freedom, probability))
+
+
 def compute_confidence_interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[float, float] | None:
     """Confidence interval of the mean; None for fewer than two values or values that are not finite.
 
@@ -60,9 +67,7 @@ def compute_confidence_interval(values: Sequence[float], confidence: float = CON
     variance = math.fsum((value - centre) ** 2 for value in values) / (len(values) - 1)
     if variance == 0:
         return (centre, centre)
-    from scipy.stats import t  # over a second of import
-
-    half = float(t.ppf((1 + confidence) / 2, len(values) - 1)) * math.sqrt(variance / len(values))
+    half = compute_t_quantile((1 + confidence) / 2, len(values) - 1) * math.sqrt(variance / len(values))
     return (centre - half, centre + half)
 
 
