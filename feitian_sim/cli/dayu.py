@@ -170,7 +170,7 @@ def apply_command(
 @_of_scenario
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...], output: Path, as_json: bool) -> None:
-    """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, and the pending gate."""
+    """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, the pending gate, and results."""
     from feitian_sim.experiments.rollouts.rollout import Source, load_rollout
 
     source = Source(file, overrides, data, output)
@@ -178,7 +178,7 @@ def status_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...
     if as_json:
         print_json(_dump_rollout_result(found))
     else:
-        _print_rollout(found, source)
+        _print_rollout(found, source, names_results=True)
 
 
 @dayu_command.command("rollback", short_help="Roll back to the versions before a rollout.")
@@ -279,14 +279,17 @@ def _print_run(directory: Path) -> None:
 
 def _dump_rollout_result(found: RolloutResult) -> dict[str, Any]:
     """JSON document of a rollout folder."""
-    return found.kept.model_dump(mode="json", exclude={"scenario"}) | {
+    return found.kept.model_dump(mode="json", exclude={"scenario", "answers_between_gates"}) | {
+        "answers": found.kept.all_answers,
         "scenario": found.kept.scenario["name"],
         "folder": str(found.folder),
     }
 
 
-def _print_rollout(found: RolloutResult, source: Source) -> None:
+def _print_rollout(found: RolloutResult, source: Source, *, names_results: bool = False) -> None:
     """Print the stored rollouts and any pending approval gate."""
+    from feitian_sim.experiments.rollouts.rollout import list_answers
+
     kept = found.kept
     rows: list[tuple[str, ...]] = []
     for rollout in kept.rollouts:
@@ -294,23 +297,16 @@ def _print_rollout(found: RolloutResult, source: Source) -> None:
         rows += _tabulate_history(rollout)
     if rows:
         print_table(_ROW, rows)
-    if kept.answers:
-        click.echo(f"Answers  {', '.join(kept.answers)}")
+    if kept.all_answers:
+        click.echo(f"Answers  {', '.join(kept.all_answers)}")
     if kept.gate is not None:
         _print_gate(kept.gate)
+    if names_results:
+        click.echo(f"Results  {found.describe_results()}")
     if kept.gate is not None or kept.is_paused:
-        click.echo(f"Next     {_format_resume_command(source)} --answer go  (or {', '.join(ANSWERS[1:])})")
-
-
-def _format_resume_command(source: Source) -> str:
-    """Return the shell command that resumes a rollout."""
-    from feitian_sim.kernel.shell import format_command
-
-    if source.file.is_dir():
-        return "feitian dayu apply FILE"
-    given = ["-o", source.output] if source.output != Path("results") else []
-    given += [word for setting in source.overrides for word in ("--set", setting)]
-    return format_command("feitian", "dayu", "apply", source.file, *given)
+        command = "feitian dayu apply FILE" if source.file.is_dir() else source.format_command("apply")
+        others = [answer for answer, rejection in list_answers(kept).items() if answer != "go" and not rejection]
+        click.echo(f"Next     {command} --answer go  (or {', '.join(others)})")
 
 
 def _describe_outcome(rollout: RolloutHistory) -> str:

@@ -11,6 +11,8 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.rollouts.rollout import Source
 from tests.support.dayu.tiny_rollout import TEXT, tiny_rollout
 
 
@@ -106,6 +108,26 @@ def test_a_rollback_orders_the_versions_from_before(tiny: Path, capsys: pytest.C
     assert applied(tiny) == ExitCode.DONE
     assert dayu("rollback", tiny, "-q", "--no-figures") == ExitCode.DONE
     assert "kuafu 1.0, started at 60 s: done" in capsys.readouterr().out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("answers", [("pause", "go", "go"), ("pause", "rollback")])
+def test_the_status_lists_every_answer_and_names_the_final_results(tiny, capsys, answers):
+    for answer in answers:
+        assert applied(tiny, "--answer", answer) == ExitCode.DONE
+    capsys.readouterr()
+    assert dayu("status", tiny, "--json") == ExitCode.DONE
+    status = document(capsys)
+    assert status["answers"] == list(answers)
+    assert dayu("status", tiny) == ExitCode.DONE
+    lines = capsys.readouterr().out.splitlines()
+    assert lines[-2] == f"Answers  {', '.join(answers)}"
+    assert Results(lines[-1].removeprefix("Results  ")).digest == status["digest"]
+
+
+def test_the_next_command_has_all_that_finds_the_rollout():
+    source = Source(Path("my file.yaml"), ("seed=2",), (Path("traces"),), Path("out"))
+    assert source.format_command("apply") == "feitian dayu apply 'my file.yaml' -o out --set seed=2 --data traces"
 
 
 def test_there_is_no_status_before_the_first_run(tiny: Path, capsys: pytest.CaptureFixture[str]):

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any, Literal, Self
 
-from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError, model_validator
+from pydantic import BaseModel, ConfigDict, NonNegativeInt, StringConstraints, ValidationError, model_validator
 
 from feitian_sim.dayu.config import Answer, DayuConfig
 from feitian_sim.dayu.plan import Batch
@@ -36,6 +36,7 @@ from feitian_sim.experiments.studies.result import Execution, Render, StudyResul
 from feitian_sim.experiments.studies.run import Experiment, Run, raise_violation
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
+from feitian_sim.kernel.shell import format_command
 from feitian_sim.kernel.units import format_duration, format_duration_past
 from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.scenario import Loaded, load
@@ -58,7 +59,10 @@ class RolloutState(BaseModel):
     config_hash: str
     #: Whether each gate needs manual approval.
     manual_approval: bool
+    #: The answers at gates.
     answers: tuple[Answer, ...] = ()
+    #: The answers while no gate was open, each with the number of answers at gates before it.
+    answers_between_gates: tuple[tuple[NonNegativeInt, Answer], ...] = ()
     #: The operator's commands after the end of the run, as settings of the scenario.
     overrides: tuple[_Override, ...] = ()
     rollouts: tuple[RolloutHistory, ...] = ()
@@ -75,6 +79,14 @@ class RolloutState(BaseModel):
         if self.gate is not None and not self.rollouts:
             raise ValueError("it has an open gate, but no rollout")
         return self
+
+    @property
+    def all_answers(self) -> list[Answer]:
+        """Every answer of the operator, in order."""
+        answers = list(self.answers)
+        for place, answer in reversed(self.answers_between_gates):
+            answers.insert(place, answer)
+        return answers
 
     @property
     def is_steered(self) -> bool:
@@ -109,6 +121,13 @@ class Source:
             raise ScenarioError(f"{self.file}: there is nothing to roll out: add dayu.commands")
         return loaded
 
+    def format_command(self, subcommand: str, *options: object) -> str:
+        """Return the shell command of ``feitian dayu`` that continues this rollout."""
+        given: list[object] = ["-o", self.output] if self.output != Path("results") else []
+        given += [word for setting in self.overrides for word in ("--set", setting)]
+        given += [word for folder in self.data for word in ("--data", folder)]
+        return format_command("feitian", "dayu", subcommand, self.file, *given, *options)
+
 
 @dataclass(frozen=True, slots=True)
 class RolloutResult:
@@ -119,6 +138,16 @@ class RolloutResult:
     experiment: StudyResult[Experiment] | None = None
     #: Answers for which there was no gate.
     unused: int = 0
+
+    @property
+    def results_folder(self) -> Path:
+        """The results of the last run, which has every answer."""
+        return join_child(self.folder, self.kept.results)
+
+    def describe_results(self) -> str:
+        """Return the results folder, and a remark if the rollout waits, so that they are not final."""
+        remark = " (up to the open gate)" if self.kept.gate else " (while paused)" if self.kept.is_paused else ""
+        return f"{self.results_folder}{remark}"
 
 
 def load_rollout(source: Source) -> RolloutResult:
@@ -323,7 +352,8 @@ def _with_command(source: Source, kept: RolloutState, answer: Answer) -> Rollout
         # As before, so that the run is the same up to here.
         f"sample_every={format_duration(scenario.sampling_ns)}",
     )
-    return kept.model_copy(update={"overrides": (*kept.overrides, *overrides)})
+    between = (*kept.answers_between_gates, (len(kept.answers), answer))
+    return kept.model_copy(update={"overrides": (*kept.overrides, *overrides), "answers_between_gates": between})
 
 
 # The folder

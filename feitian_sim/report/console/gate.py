@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.dayu.plan import PACKAGE, Batch
-from feitian_sim.experiments.results.confinement import join_child
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, format_upgraded_count
 from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, list_answers
 from feitian_sim.kernel.number_format import format_seconds
@@ -30,7 +29,7 @@ _MAX_NAMES = 8
 def build_gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, Any]:
     """Return the page data for a rollout's current state. ``plan`` lists the batches of the last rollout."""
     kept = steered.kept
-    run = StoredRun(join_child(steered.folder, kept.results))
+    run = StoredRun(steered.results_folder)
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
     started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
@@ -44,7 +43,7 @@ def build_gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[s
         "outcome": "waits at a gate" if kept.gate is not None else last.outcome.replace("-", " "),
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
-        "summary": _summarize_rollout(kept, last, page_data["alarms"]),
+        "summary": [*_summarize_rollout(kept, last, page_data["alarms"]), ("Results", steered.describe_results())],
         "offers": [{"answer": answer, "rejection_reason": rejection} for answer, rejection in list_answers(kept).items()],
         "steps": [*map(_describe_started_step, started), *map(_describe_planned_step, remaining)],
     }
@@ -99,7 +98,7 @@ def _summarize_rollout(
             ("Offline", _format_first_names(gate.offline)),
         ]
     firing = [f"{rule} about {subject}" for rule, subject, _, end_s in alarms if end_s is None]
-    return [*lines, ("Alarms", _format_first_names(firing) or "none fires"), ("Answers", ", ".join(kept.answers))]
+    return [*lines, ("Alarms", _format_first_names(firing) or "none fires"), ("Answers", ", ".join(kept.all_answers))]
 
 
 def _format_first_names(names: Sequence[str]) -> str:

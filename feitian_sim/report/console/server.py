@@ -53,7 +53,9 @@ class _Operator:
     def run(self) -> ResponseReturnValue:
         with self._answering:
             steered = load_rollout(self._source)
-            return build_gate_document(steered, list_last_planned_batches(self._source, steered.kept))
+            document = build_gate_document(steered, list_last_planned_batches(self._source, steered.kept))
+        # On the same port, the open page finds the server again.
+        return document | {"serve": self._source.format_command("serve", "--port", request.environ["SERVER_PORT"])}
 
     def serve_status(self) -> ResponseReturnValue:
         return {"digest": load_rollout(self._folder).kept.digest, "progress": self._done_ratio}

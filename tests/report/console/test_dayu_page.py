@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import signal
 import socket
 import subprocess
@@ -90,6 +91,41 @@ def test_a_rollout_started_on_the_page_and_ended_on_the_command_line(
         digest = digest_of_the_command_line(source, "go", "go")
         assert load_rollout(source).kept.digest == digest
         expect(page.locator("#origin")).to_contain_text(digest[:12])
+
+
+@pytest.mark.release
+def test_roll_back_needs_a_confirmation_and_the_commands_of_the_page_work(source, browser, served):
+    from playwright.sync_api import expect
+
+    with tab(browser, expected_error="ERR_CONNECTION_REFUSED") as page:
+        page.goto(served["address"])
+        page.fill("#token", served["token"])
+        page.keyboard.press("Enter")
+        expect(page.locator("#gate")).to_contain_text("(up to the open gate)")
+        shown = page.evaluate(
+            "async token => (await fetch('run', {headers: {Authorization: `Bearer ${token}`}})).json()", served["token"]
+        )
+        assert invoke([*shlex.split(shown["why"])[1:], "--fact", "dayu.gate_waits:0", "-q"]) == ExitCode.DONE
+        dialog, roll_back = page.get_by_role("dialog"), page.locator(".answers").get_by_role("button", name="Roll back")
+        for key in ("Escape", "Enter"):
+            roll_back.click()
+            expect(dialog).to_contain_text("Roll back?")
+            page.keyboard.press(key)
+            expect(dialog).to_be_hidden()
+            expect(roll_back).to_be_enabled()
+        assert load_rollout(source).kept.all_answers == []
+        page.get_by_role("button", name="Pause", exact=True).click()
+        expect(page.locator("#outcome")).to_have_text("paused", timeout=30_000)
+        roll_back.click()
+        dialog.get_by_role("button", name="Roll back").click()
+        expect(page.locator("#outcome")).to_have_text("rolled back", timeout=30_000)
+        expect(page.locator("#gate")).to_contain_text("pause, rollback")
+        expect(page.get_by_text(str(load_rollout(source).results_folder), exact=True)).to_be_visible()
+
+        page.route("**/status", lambda route: route.abort("connectionrefused"))
+        port = served["address"].rstrip("/").rpartition(":")[2]
+        command = f"feitian dayu serve {source.file} -o {source.output} --port {port}"
+        expect(page.locator("#gate code")).to_have_text(command)
 
 
 @pytest.mark.slow

@@ -12,7 +12,7 @@ async function askServer(path, sent) {
     const response = await fetch(path, sent ? { method: "POST", headers, body: JSON.stringify(sent) } : { headers });
     return { status: response.status, body: await response.json() };
   } catch {
-    return { status: 0, body: { error: "The server does not answer. Start it again with feitian dayu serve: all answers are kept." } };
+    return { status: 0, body: { error: "The server does not answer. All answers are kept. Start it again." } };
   }
 }
 
@@ -43,9 +43,10 @@ class Gate {
     this.message = element("p", { class: "note", role: "alert" });
     this.progress = element("progress", { hidden: "", "aria-label": "The run is repeated up to the next gate" });
     this.buttons = rollout.offers.map(({ answer, rejection_reason }) => {
-      const attributes = { class: answer === "go" && !rollout.found ? "primary" : "", title: rejection_reason, click: () => this.answer(answer) };
+      const attributes = { class: answer === "go" && !rollout.found ? "primary" : "", title: rejection_reason, click: () => (answer === "rollback" ? this.confirmation.showModal() : this.answer(answer)) };
       return element("button", attributes, ANSWER_LABELS[answer]);
     });
+    this.confirmation = this.buildConfirmation();
     const plan = element("div", { class: "scroll", tabindex: 0 }, this.plan());
     $("gate").append(
       element("div", { class: "bar" }, element("h2", { class: "title grow", title: rollout.title }, rollout.title), element("span", { id: "outcome", class: `badge ${rollout.tone}` }, rollout.outcome)),
@@ -53,11 +54,33 @@ class Gate {
       element("div", { class: "bar answers" }, this.buttons, this.progress),
       this.message,
       plan,
+      this.confirmation,
     );
     $("gate").hidden = false;
     this.showWork(null);
     plan.scrollTop = (plan.querySelector(".open")?.offsetTop ?? 0) - plan.clientHeight / 2;
     this.poll();
+  }
+
+  /** The dialog that Roll back opens. Cancel has the focus, so that a second Enter changes nothing. */
+  buildConfirmation() {
+    // The page's keys do not act behind the dialog.
+    const attributes = { id: "confirmation", class: "card", "aria-labelledby": "confirmation-title", keydown: (event) => event.stopPropagation() };
+    return element(
+      "dialog",
+      attributes,
+      element("h2", { id: "confirmation-title" }, "Roll back?"),
+      element("p", {}, `${this.page.run.rollout.title}. The upgraded machines return to their previous versions. This answer cannot be withdrawn.`),
+      element("form", { method: "dialog" }, element("button", { autofocus: "" }, "Cancel"), " ", element("button", { class: "primary", click: () => this.answer("rollback") }, "Roll back")),
+    );
+  }
+
+  /** Show the error of a reply, if any, and the command that starts a server that is gone. */
+  showError({ status, body }) {
+    const command = status === 0 ? [" ", element("code", {}, this.page.run.serve)] : [];
+    // The same text is not replaced, so that it stays selected while the page polls.
+    const shown = element("p", {}, body.error, command);
+    if (shown.textContent !== this.message.textContent) this.message.replaceChildren(...shown.childNodes);
   }
 
   plan() {
@@ -85,7 +108,7 @@ class Gate {
     this.isAnswering = false;
     if (status === 200) return this.reload();
     this.showWork(null);
-    this.message.textContent = body.error;
+    this.showError({ status, body });
   }
 
   /** Poll for changes: the command line may have answered meanwhile. */
@@ -93,7 +116,7 @@ class Gate {
     const { status, body } = await askServer("status");
     if (status === 401 || (status === 200 && body.digest !== this.page.run.digest && body.progress === null)) return this.reload();
     if (status === 200) this.showWork(body.progress ?? (this.isAnswering ? this.progress.value : null));
-    if (status !== 200 || this.hadNoServer) this.message.textContent = body.error ?? "";
+    if (status !== 200 || this.hadNoServer) this.showError({ status, body });
     this.hadNoServer = status !== 200;
     setTimeout(() => this.poll(), POLL_MS);
   }
