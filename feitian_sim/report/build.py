@@ -12,6 +12,7 @@ from feitian_sim.experiments.kinds import read_study_kind
 from feitian_sim.experiments.results.confinement import check_tree
 from feitian_sim.experiments.results.manifest import Setup
 from feitian_sim.experiments.results.reader import StudyFolder
+from feitian_sim.experiments.studies.retired import RETIRED_KINDS
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.measures.metric import without_kind
@@ -19,6 +20,7 @@ from feitian_sim.report.model import Listing, Priority, Report, Row, Section, Ta
 from feitian_sim.report.sections.evidence import describe_evidence
 
 _SCENARIO_FILE = "scenario.resolved.yaml"
+_VERIFY_LEGEND = "In the results folder, `feitian verify .` simulates again and compares the digests."
 #: The entries of the manifest that say how the results were made.
 _PROVENANCE = (
     "command",
@@ -83,7 +85,8 @@ def _describe_provenance(results: StudyFolder) -> Iterator[Section]:
         title="How to repeat these results",
         columns=("", ""),
         rows=[Row((name.replace("_", " "), str(value))) for name, value in entries.items()],
-        legend="In this folder, `feitian verify .` simulates again and compares the digests.",
+        legend="The command is as it was typed, in the folder from which it was started."
+        + ("" if manifest.get("kind") in RETIRED_KINDS else f" {_VERIFY_LEGEND}"),
         priority=Priority.APPENDIX,
     )
     if (path := results.directory / _SCENARIO_FILE).is_file():

@@ -65,6 +65,8 @@ class Cell:
     mark: Mark | None = None
     #: In a table: a few words in small print below the value.
     note: str = ""
+    #: On the page: the path in the results folder to which the text links.
+    link: str = ""
 
     def __str__(self) -> str:
         if self.mark is None or self.mark not in SYMBOLS:

@@ -72,14 +72,14 @@ def test_the_page_names_no_other_place(text: str, read: Reader) -> None:
     # Scripts name uPlot's home and the namespace of SVG. test_page_layout.py checks that they request nothing.
     assert "http" not in re.sub(r"<script.*?</script>", "", text, flags=re.DOTALL)
     assert "url(" not in re.sub(r"url\(#[^)]+\)", "", text)
-    assert all(link.startswith("#") for link in read.links)
+    assert all(link.startswith(("#", "figures/")) for link in read.links)
     assert len(text.encode()) < MAX_BYTES
 
 
 @pytest.mark.slow
 def test_ids_are_unique_and_links_lead_somewhere(read: Reader) -> None:
     assert [name for name, count in Counter(read.ids).items() if count > 1] == []
-    assert {link[1:] for link in read.links} <= set(read.ids)
+    assert {link[1:] for link in read.links if link.startswith("#")} <= set(read.ids)
 
 
 @pytest.mark.slow

@@ -19,6 +19,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, dump_di
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.pangu.durability.verdict import NAMES, Finding
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.platform.batched import Outcome
 from feitian_sim.scenario.plugins.loader import blame_result, blame_user_code
 
 #: Significant digits of the metrics that are stored, and over which the digest is taken.
@@ -72,6 +73,7 @@ def assess_variant(
         "figures": {**of_losses, **of_runs},
         "yearly_risk": dump_record(yearly),
         "methods": methods,
+        "single_runs": [_dump_outcome(outcome) for outcome in estimator.outcomes],
         "bottleneck": None if bottleneck is None else asdict(bottleneck),
         "diagnostics": dump_diagnostics([*estimator.diagnose(bottleneck), *_diagnose_verdict(verdict)]),
     }
@@ -96,6 +98,16 @@ def _diagnose_verdict(verdict: Verdict) -> Iterator[Diagnostic]:
     elif left_out := verdict.answer.left_out:
         message = f"the losses are only a lower bound, because the estimate leaves out {left_out}"
         yield Diagnostic(code="lower-bound", severity=Severity.WARNING, message=message, metrics=LOSS_METRICS)
+
+
+def _dump_outcome(outcome: Outcome) -> dict[str, float | None]:
+    """Serialize what happened in one simulated run, over the whole horizon."""
+    return {
+        "loss_count": len(outcome.losses),
+        "lost_bytes": _round_for_storage(sum(size for _, _, size in outcome.losses)),
+        "repair_read_bytes": _round_for_storage(outcome.read_bytes),
+        "repair_after_detection_s": _round_for_storage(outcome.recovery_mean_s) if outcome.repaired_pieces else None,
+    }
 
 
 def _dump_finding(estimator: LossEstimator, finding: Finding) -> dict[str, Any]:

@@ -89,6 +89,17 @@ class Upset(BaseModel):
     outcome: Literal["reversed", "tied", "unknown"]
 
 
+class Trial(BaseModel):
+    """The runs of a variant with some changes, or with none."""
+
+    label: str
+    #: What turns the scenario of the study into the one of these runs, in the syntax of ``--set``.
+    overrides: list[str]
+    #: The metric in each run, and whether it is a lower bound.
+    values: list[float | None]
+    at_least: list[bool]
+
+
 class Findings(BaseModel):
     """The result of a study. Each setting that the runs used is in an effect, or in one of the three lists."""
 
@@ -117,6 +128,7 @@ class Findings(BaseModel):
     not_screened: dict[str, list[str]]
     #: What sentences call a variant, if not by its label.
     names: dict[str, str] = {}
+    trials: list[Trial] = []
 
     def get_name(self, label: str) -> str:
         """Return what sentences call a variant."""
@@ -177,6 +189,16 @@ def describe_variant(
         low=float(min(values)),
         high=float(max(values)),
         effects=effects,
+    )
+
+
+def describe_trial(label: str, overrides: Sequence[str], values: Sequence[float | None]) -> Trial:
+    """Return the record of the runs of one scenario."""
+    return Trial(
+        label=label,
+        overrides=list(overrides),
+        values=[None if value is None else float(value) for value in values],
+        at_least=[value is not None and _is_lower_bound([value]) for value in values],
     )
 
 

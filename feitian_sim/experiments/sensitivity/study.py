@@ -22,6 +22,8 @@ from feitian_sim.experiments.sensitivity.effects import Sample
 from feitian_sim.experiments.sensitivity.findings import (
     SIDES,
     Findings,
+    Trial,
+    describe_trial,
     describe_variant,
     find_upsets,
     find_without_effect,
@@ -170,11 +172,16 @@ class Sensitivity(StudyKind):
             unresolved_size=max((group.size for group in screening.pending), default=0.0),
             not_screened=not_screened,
             names={point.label: point.name for point in study.points},
+            trials=simulator.list_trials(screening),
         )
 
 
 def _prefix_with_label(point: Point, text: str) -> str:
     return f"{point.label}: {text}" if point.values else text
+
+
+def _describe_probe(probe: Probe) -> str:
+    return ", ".join(f"{key} {SIDES[factor]}" for key, factor in probe) or "unchanged"
 
 
 def _run_unchanged(study: Study, context: Context) -> Steps[dict[Point, list[RunRecord]]]:
@@ -293,7 +300,7 @@ class _Simulator:
         folder = join_inside(self._context.folder, "runs", "changed", spec.run_hash)
         if loaded is self._study.variants[point]:
             folder = self._study.locate_point_folder(self._context.folder, point)
-        label = _prefix_with_label(point, ", ".join(f"{key} {SIDES[factor]}" for key, factor in probe))
+        label = _prefix_with_label(point, _describe_probe(probe))
         shared = loaded if self._context.is_in_process else None
         return [Task(spec, run_folder(folder, run), label, run, loaded=shared) for run in range(runs)]
 
@@ -305,6 +312,20 @@ class _Simulator:
         self.digests.append(outcome.digest)
         value = outcome.values.get(self.metric, math.nan)
         return value if math.isfinite(value) else None
+
+    def list_trials(self, screening: Screening) -> list[Trial]:
+        """Return every scenario that was run, by variant, the unchanged one first."""
+        trials = []
+        for position, point in enumerate(self._study.points):
+            for probe, samples in ({(): screening.baseline} | screening.samples).items():
+                changes = self._select(point, probe)
+                if changes or not probe:
+                    own = tuple((setting.key, factor) for setting, factor in changes)
+                    overrides = (*point.overrides, *WITHOUT_AXES, *list_overrides(changes))
+                    trials.append(
+                        describe_trial(_prefix_with_label(point, _describe_probe(own)), overrides, samples[position])
+                    )
+        return trials
 
     def explain_omission(self, setting: Setting) -> str:
         """Return why a setting was never changed."""

@@ -8,13 +8,18 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.assessment.table import DesignTable, read_table
+from feitian_sim.experiments.assessment.rows import format_label, list_cells
+from feitian_sim.experiments.assessment.table import Column, DesignTable, read_table
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.stored_files import read_document
+from feitian_sim.experiments.runs.run_folder import run_folder
+from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import MONTHS, format_quantity
 from feitian_sim.report.build import check_finished
-from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Cell, Priority, Report, Row, Table, Text
+from feitian_sim.report.sections.design_rows import NO_VALUE, format_cells
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs, tabulate_designs
 from feitian_sim.report.sections.layout_table import tabulate_layouts
 from feitian_sim.report.sections.purchase import (
@@ -23,6 +28,7 @@ from feitian_sim.report.sections.purchase import (
     tabulate_differences,
     tabulate_settings,
 )
+from feitian_sim.report.sections.single_runs import TITLE
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -35,6 +41,7 @@ def build_report(folder: Path) -> Report:
     """Return the report of an assessment. Raises EnvironmentFailure if it is unfinished or damaged."""
     table = _read_table(folder)
     report = describe_assessment(table)
+    report = replace(report, sections=[*report.sections, _tabulate_single_runs(folder, table)])
     if table.buy_for_s is None:
         return report
     started = StudyFolder(folder).manifest.get("wall_start")
@@ -103,6 +110,39 @@ def _draw_figures(table: DesignTable, width_in: float | None) -> Gallery:
     from feitian_sim.report.figures.study.designs import draw_designs
 
     return draw_designs(table, width_in)
+
+
+def _tabulate_single_runs(folder: Path, table: DesignTable) -> Table:
+    """Return the values of each design in each of its layouts, below a link to all that was measured in the layout."""
+    layout_count = max(len(column.assessments) for column in table.columns)
+    layouts = [(column, number) for column in table.columns for number in range(len(column.assessments))]
+    cells = [
+        list_cells([column.assessments[number]], table.assumptions, forecast=column.forecast)
+        for column, number in layouts
+    ]
+    rows = [Row(["All measurements", *(_link_layout(folder, column, number) for column, number in layouts)])]
+    if layout_count > 1:
+        rows += [
+            Row([capitalize(format_label(table, row)), *format_cells(row, [each.get(row.name) for each in cells])])
+            for row in table.rows
+            if any(row.name in each for each in cells)
+        ]
+    return Table(
+        title=TITLE,
+        columns=["", *(f"{column.name}, run {number}" for column, number in layouts)],
+        rows=rows,
+        numeric=range(1, len(layouts) + 1),
+        legend="Each run has its own layout of the data. The links lead into the results folder."
+        if layout_count > 1
+        else "Each design has one run, whose values are in the table of designs. The links lead into the results folder.",
+        priority=Priority.APPENDIX,
+        has_whole_labels=True,
+    )
+
+
+def _link_layout(folder: Path, column: Column, number: int) -> Cell:
+    path = run_folder(Path("runs", "designs", Point(tuple(column.axes.items())).folder), number) / "design.json"
+    return Cell(path.name, link=path.as_posix()) if (folder / path).is_file() else Cell(NO_VALUE)
 
 
 def _tabulate_definitions(table: DesignTable) -> Table:

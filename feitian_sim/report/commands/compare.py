@@ -15,7 +15,7 @@ from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.experiments.results.summary import read_measured_value
 from feitian_sim.kernel.number_format import format_number, format_row, pluralize
 from feitian_sim.report.commands import sweep
-from feitian_sim.report.data.variant_table import Part, is_always_idle, read_comparison_table
+from feitian_sim.report.data.variant_table import Part, VariantTable, is_always_idle, read_comparison_table
 from feitian_sim.report.model import Cell, Heading, Mark, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.sections.estimates import add_coverage
 from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, list_failures, tabulate_variants
@@ -35,8 +35,11 @@ def build_report(folder: Path) -> Report:
     size = f"comparison of {pluralize(len(list_columns(document)), 'variant')}"
     if document["conditions"]:
         size += f" under {pluralize(len(document['conditions']), 'condition')}"
+    report = describe_comparison(document)
+    tables = [_read_table(document, group) for group in list_groups(document)]
     return replace(
-        describe_comparison(document),
+        report,
+        sections=[*report.sections, sweep.tabulate_single_runs(folder, tables)],
         title=summary["scenario"],
         conditions=sweep.describe_study(size, summary),
         storage=sweep.describe_shared_storage(summary),
@@ -52,7 +55,7 @@ def describe_comparison(document: Part) -> Report:
     main: list[Section] = []
     failures = []
     for group in list_groups(document):
-        table = read_comparison_table(document, dict(zip(list_columns(document), group.labels, strict=True)))
+        table = _read_table(document, group)
         tables.append(table)
         title = f"Condition: {group.title}" if group.title else ""
         failures += [f"{title}. {failure}" if title else failure for failure in list_failures(table)]
@@ -85,6 +88,10 @@ def describe_comparison(document: Part) -> Report:
         ),
     ]
     return Report(title="comparison", question=document["question"], sections=sections, failures=failures)
+
+
+def _read_table(document: Part, group: Group) -> VariantTable:
+    return read_comparison_table(document, dict(zip(list_columns(document), group.labels, strict=True)))
 
 
 def _get_name(document: Part, label: str) -> str:

@@ -12,6 +12,7 @@ from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.durability.study import COST, Durability
 from feitian_sim.experiments.losses.figures import describe_methods, format_method
 from feitian_sim.experiments.results.stored_files import read_document
+from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.number_format import (
     DOLLARS,
@@ -21,11 +22,11 @@ from feitian_sim.kernel.number_format import (
     format_seconds,
     pluralize,
 )
-from feitian_sim.kernel.shell import format_command
 from feitian_sim.report.build import check_finished
-from feitian_sim.report.model import Heading, Listing, Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Cell, Heading, Listing, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
 from feitian_sim.report.sections.intervals import format_interval
+from feitian_sim.report.sections.single_runs import Measure, SingleRun, format_repeat_command, tabulate_runs
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -39,6 +40,12 @@ _FILL = "durability.fill_ratio"
 _DETAILS = ("durability.mttdl_s", "durability.cross_rack_bytes", _FILL)
 #: Of a lower bound of losses: the end of each interval that is certain, and its sign.
 _BOUNDS = {_NINES: (1, "<"), "design.yearly_loss_ratio": (0, ">"), WITHOUT_RACKS: (0, ">"), _LOST: (0, ">")}
+_MEASURES = (
+    Measure("loss_count", "Losses of data", ""),
+    Measure("lost_bytes", "Data lost", "B"),
+    Measure("repair_read_bytes", "Read by repairs", "B"),
+    Measure("repair_after_detection_s", "Mean repair time after detection", "s"),
+)
 
 
 def build_report(folder: Path) -> Report:
@@ -58,8 +65,9 @@ def build_report(folder: Path) -> Report:
             _tabulate_limits(document),
             tabulate_estimates(document),
             _tabulate_methods(document),
+            _tabulate_single_runs(document),
             Table(title="Definitions", columns=("", "", ""), rows=definitions, priority=Priority.APPENDIX),
-            Listing(title="The same study, from this folder", text=_format_study_command(document)),
+            Listing(title="The same study, from the results folder", text=_format_study_command(folder, document)),
         ],
         draw=partial(_draw, document),
     )
@@ -216,6 +224,20 @@ def _tabulate_methods(document: Part) -> Table:
     )
 
 
+def _tabulate_single_runs(document: Part) -> Table:
+    runs = []
+    for variant in document["variants"]:
+        folder = Path("runs", Point(tuple(variant["axes"].items())).folder)
+        for number, values in enumerate(variant.get("single_runs", ())):
+            label = Cell(f"run {number}", link=f"{run_folder(folder, number).as_posix()}/facts/")
+            runs.append(SingleRun(variant=_name(variant) if document["axes"] else "", label=label, values=values))
+    legend = (
+        f"Each run simulates {format_seconds(document['variants'][0]['horizon_s'])}, and links to its facts in the "
+        "results folder. The estimates of rare losses and repairs do not come from these runs."
+    )
+    return tabulate_runs(runs, _MEASURES, legend)
+
+
 def format_cells(metric: Part, results: Sequence[Part], *, has_intervals: bool = True) -> list[str]:
     """Format a metric of several variants or methods in one unit, such as ``1.2 GB (1.1 to 1.3)``."""
     name = metric["name"]
@@ -261,10 +283,10 @@ def _round(value: float) -> str:
     return f"{float(f'{value:.3g}'):,g}"
 
 
-def _format_study_command(document: Part) -> str:
-    words = ["feitian", "durability", "scenario.resolved.yaml", "--runs", str(document["runs"])]
+def _format_study_command(folder: Path, document: Part) -> str:
+    words = ["--runs", str(document["runs"])]
     for key, values in document["axes"].items():
         words += ["--vary", f"{key}={','.join(values)}"]
     if document["target"]:
         words += ["--target", f"{document['target']['nines']:g}"]
-    return format_command(*words)
+    return format_repeat_command(folder, "durability", *words)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.experiments.answer.text import get_system_title
 from feitian_sim.experiments.results.job_times import measure_job_times
 from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.sweep.table_rows import name_workload_values
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import pluralize
@@ -29,6 +30,7 @@ from feitian_sim.report.sections.expectations import (
 )
 from feitian_sim.report.sections.jobs import describe_jobs
 from feitian_sim.report.sections.queries import describe_query, list_query_files
+from feitian_sim.report.sections.single_runs import Measure, tabulate_stored_runs
 from feitian_sim.report.sections.summary import describe_conditions, list_summary_tiles, tabulate_summary
 from feitian_sim.report.sections.timeline import tabulate_other_decisions, tabulate_timeline
 from feitian_sim.report.sections.utilisation import describe_utilisation
@@ -56,7 +58,8 @@ def build_report(folder: Path) -> Report:
     """Return the report of the results of a run. Raises EnvironmentFailure if the folder is damaged."""
     results = Results(folder)
     if results.interrupted and not (folder / "summary.json").is_file():
-        sentence = f"Interrupted after {pluralize(results.runs, 'finished run')}. Continue with `feitian resume`."
+        finished = pluralize(results.runs, "finished run")
+        sentence = f"Interrupted after {finished}. Continue with `feitian resume .` in the results folder."
         return Report(title=results.name, sections=[Text(sentences=[sentence], is_summary=True)])
     data = RunData(folder)
     sections: list[Section] = [tabulate_summary(data)]
@@ -72,6 +75,8 @@ def build_report(folder: Path) -> Report:
         run = results.tables(0)
         scope = " in run 0" if results.runs > 1 else ""
         sections += _describe_first_run(data, results, run, scope)
+        if results.runs > 1:
+            sections.append(tabulate_stored_runs(folder, _list_measures(data)))
         called_titles = [get_system_title(name) for name in data.answer.called_systems]
         called_tiles = [tile for title in called_titles for tile in tiles if tile.group == title]
         other_tiles = [tile for tile in tiles if tile.group not in called_titles]
@@ -111,6 +116,20 @@ def _describe_first_run(data: RunData, results: Results, run: Tables, scope: str
     yield from describe_utilisation(results.run_folders[0], scope)
     yield tabulate_other_decisions(answer, scope)
     yield from describe_details(data, run, results.runs, scope)
+
+
+def _list_measures(data: RunData) -> list[Measure]:
+    """Return the values of the Summary and of the expectations, and the main values of each workload."""
+    names = [*(entry.name for entry in data.answer.summary), *(verdict.metric for verdict in data.expectations)]
+    for load in data.answer.loads:
+        workload = name_workload_values(load.name)
+        names += [workload.failed, workload.rate, workload.p99]
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
+    return [
+        Measure(name, quantities[name].label, quantities[name].unit)
+        for name in dict.fromkeys(names)
+        if name in quantities
+    ]
 
 
 def _has_conflict(data: RunData) -> bool:

@@ -11,8 +11,10 @@ from feitian_sim.experiments.sensitivity.effects import MIN_SIZE
 from feitian_sim.experiments.sensitivity.findings import Change, Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.settings import YOURS
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.report.commands.sweep import read_finished
-from feitian_sim.report.model import Heading, Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Cell, Heading, Listing, Priority, Report, Row, Table, Text
+from feitian_sim.report.sections.single_runs import Measure, SingleRun, format_repeat_command, tabulate_runs
 from feitian_sim.report.sections.variants import LOWER_BOUND_LEGEND
 
 if TYPE_CHECKING:
@@ -48,6 +50,8 @@ def build_report(folder: Path) -> Report:
                 priority=Priority.DETAIL,
             ),
             *(Text(title=title, sentences=[", ".join(keys)], priority=Priority.DETAIL) for title, keys in others.items()),
+            _tabulate_single_runs(findings),
+            _list_commands(folder, findings),
         ],
         draw=partial(_draw, folder),
     )
@@ -80,6 +84,29 @@ def _tabulate_effects(findings: Findings) -> Table:
         numeric=(1, 3, 4),
         legend=" ".join(legend),
     )
+
+
+def _tabulate_single_runs(findings: Findings) -> Table:
+    runs = [
+        SingleRun(
+            variant=trial.label,
+            label=Cell(f"run {number}"),
+            values={findings.metric: AtLeast(value) if value is not None and at_least else value},
+        )
+        for trial in findings.trials
+        for number, (value, at_least) in enumerate(zip(trial.values, trial.at_least, strict=True))
+    ]
+    legend = "Runs with the same number have the same random draws. Their commands follow."
+    return tabulate_runs(runs, [Measure(findings.metric, findings.label, findings.unit)], legend)
+
+
+def _list_commands(folder: Path, findings: Findings) -> Listing:
+    commands = []
+    for trial in findings.trials:
+        settings = (word for override in trial.overrides for word in ("--set", override))
+        command = format_repeat_command(folder, "run", *settings, "--runs", str(len(trial.values)))
+        commands.append(f"# {' '.join(trial.label.split())}\n{command}")
+    return Listing(title="The same runs, from the results folder", text="\n\n".join(commands))
 
 
 def _draw(folder: Path, width_in: float | None) -> Gallery:

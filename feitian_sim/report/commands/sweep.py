@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -10,8 +11,9 @@ from feitian_sim.experiments.answer.simulated_share import describe_sampling, de
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.kernel.number_format import pluralize
 from feitian_sim.report.build import check_finished
-from feitian_sim.report.data.variant_table import Part, read_sweep_table
-from feitian_sim.report.model import Report, Text
+from feitian_sim.report.data.variant_table import Part, VariantTable, read_sweep_table
+from feitian_sim.report.model import Report, Table, Text
+from feitian_sim.report.sections.single_runs import Measure, tabulate_stored_runs
 from feitian_sim.report.sections.variants import explain_marks, list_failures, tabulate_intervals, tabulate_variants
 
 if TYPE_CHECKING:
@@ -37,12 +39,19 @@ def build_report(folder: Path) -> Report:
             explain_marks([table]),
             Text(title="How it was simulated", sentences=_describe_method(summary)),
             tabulate_intervals(table),
+            tabulate_single_runs(folder, [table]),
         ],
         storage=describe_shared_storage(summary),
         failures=list_failures(table),
         lead_figure_count=LEAD_FIGURE_COUNT,
         draw=partial(draw_figures, "sweep", folder),
     )
+
+
+def tabulate_single_runs(folder: Path, tables: Sequence[VariantTable]) -> Table:
+    """Return what each run of a sweep or a comparison has measured for the rows of its tables."""
+    rows = {row.definition.name: row for table in tables for row in table.rows}
+    return tabulate_stored_runs(folder, [Measure(name, row.title, row.unit) for name, row in rows.items()])
 
 
 def describe_study(size: str, summary: Part) -> str:

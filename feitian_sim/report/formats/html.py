@@ -21,6 +21,7 @@ from markupsafe import Markup
 
 from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.report.build import attach_diagnostics
+from feitian_sim.report.formats.figure_files import pack_figure_files
 from feitian_sim.report.formats.rack_grid import lay_out_racks
 from feitian_sim.report.formats.time_plots import format_time_plot, format_time_plot_assets
 from feitian_sim.report.model import Heading, Priority, Report, Row, Section, Table, Text
@@ -74,6 +75,8 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
     lead_card_count = 1 if report.lead_figure_count == 1 and side_rows > _MAX_ROWS_BESIDE_FIGURE else 0
     drawings = [drawing for drawing in gallery.drawings if drawing.name not in gallery.repeated]
     repeated = {name: f"its panels are in {other}; see figures/{name}.svg" for name, other in gallery.repeated.items()}
+    # Before a leading image is widened, so that these are the files of the folder.
+    packed_files = pack_figure_files(drawings)
     lead_figures = [_describe_figure(each, is_lead=True) for each in drawings[: report.lead_figure_count]]
     figures = {each.name: _describe_figure(each) for each in drawings[report.lead_figure_count :]}
     folded_figures = {
@@ -99,6 +102,7 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
         cards=other_cards[lead_card_count:],
         open_figures=list(figures.values()),
         folded_figures={title: members for title, members in folded_figures.items() if members},
+        packed_files=packed_files,
         omitted=repeated | gallery.omitted,
         folded_sections=[each for each in sections if each.priority >= Priority.DETAIL and each not in shown],
         time_plot_assets=format_time_plot_assets() if has_time_plots else "",
@@ -140,6 +144,7 @@ def fill_template(template: str, **values: Any) -> str:
         lstrip_blocks=True,
     )
     environment.filters["split_columns"] = split_columns
+    environment.filters["mark_code"] = _mark_code
     environment.tests["long_word"] = _LONG_WORD.search
     return environment.get_template(template).render(**values)
 
@@ -156,6 +161,11 @@ def inline_svg(drawing: Drawing) -> str:
     text = re.sub(r'href="#([^"]+)"', rf'href="#{prefix}\1"', text)
     text = re.sub(r"url\(#([^)]+)\)", rf"url(#{prefix}\1)", text)
     return text.replace("<svg", f'<svg role="img" aria-label="{escape(drawing.title)}"', 1)
+
+
+def _mark_code(text: str) -> Markup:
+    """Escape a text, and set what it has between backticks as code: a shell would execute copied backticks."""
+    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", str(Markup.escape(text))))
 
 
 def _select_columns(table: Table, indices: Sequence[int]) -> Table:

@@ -103,6 +103,12 @@ def list_rows(table: DesignTable) -> list[Row | Heading]:
     return rows
 
 
+def format_cells(row: RowDefinition, cells: Sequence[Cell | None]) -> list[model.Cell]:
+    """Format any cells of a row, without marks and intervals."""
+    known = [cell or _NO_CELL for cell in cells]
+    return [_format_cell(cell, text, "", None) for cell, text in zip(known, _format_values(row, known), strict=True)]
+
+
 def _format_row(table: DesignTable, row: RowDefinition) -> Row:
     cells = get_cells(table, row.name)
     label = capitalize(format_label(table, row)) + _describe_limit(table, row.name)
