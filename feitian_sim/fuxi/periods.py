@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.facts import MachineLost
-from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
+from feitian_sim.fuxi.job.attempts import RERUNS_STATE, mark_reruns, read_attempts
 from feitian_sim.fuxi.metrics import LEADERSHIP
 from feitian_sim.fuxi.service.metrics import list_partition_periods
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
@@ -20,7 +20,7 @@ def list_periods(tables: Tables) -> Iterator[Period]:
     yield from list_partition_periods(tables, "fuxi", tables.read_column("fuxi.service_places", "app").tolist())
     lost_s = tables.read_column(MachineLost.kind, "time_s")
     yield from join_periods("fuxi", "machine declared lost", Effect.DETECTION, zip(lost_s, lost_s, strict=True))
-    yield from join_periods("fuxi", "task reruns", Effect.RECOVERY, _list_reruns(tables))
+    yield from join_periods("fuxi", RERUNS_STATE, Effect.RECOVERY, _list_reruns(tables))
 
 
 def _list_reruns(tables: Tables) -> Iterator[Interval]:

@@ -152,7 +152,7 @@ def test_zooming_one_plot_zooms_all_and_a_double_click_resets(page: Any, drawing
     # The hover of a curve jumps to its points, so the second plot is checked by the place of its cursor.
     for plot in (first, folded):
         assert read_time_s(plot, 0.75) == pytest.approx(start_s + 0.75 * (end_s - start_s), abs=tolerance_s)
-    cursors = [plot.locator(".tp-cursor").first.bounding_box()["x"] for plot in (first, second, folded)]
+    cursors = [plot.locator(".chart-cursor").first.bounding_box()["x"] for plot in (first, second, folded)]
     assert cursors == pytest.approx([cursors[0]] * 3, abs=1)
     second.locator(".u-over").first.dblclick()
     for plot in (first, folded):
@@ -205,6 +205,31 @@ def test_names_fit_a_resized_plot_and_cover_no_other_name_or_line(page: Any, wid
     for first, second in combinations(boxes, 2):
         is_beside = first["right"] <= second["left"] or second["right"] <= first["left"]
         assert is_beside or first["bottom"] <= second["top"] or second["bottom"] <= first["top"]
+
+
+@pytest.mark.slow
+def test_the_tooltip_of_a_bar_has_its_end(page: Any):
+    spans = [
+        Span(kind=SpanKind.SHADED, label="r3 power loss", start_s=10, end_s=72.5),
+        Span(kind=SpanKind.STRIP, label="no leader", start_s=10, end_s=10.002),
+        Span(kind=SpanKind.LINE, label="disk fails", start_s=80, end_s=80),
+    ]
+    show(page, [create_drawing(Series(np.array([0.0, 100]), np.ones(2)), spans=spans)])
+    titles = page.locator(".tp-bar").evaluate_all("(bars) => bars.map((bar) => bar.title)")
+    assert sorted(titles) == ["disk fails: 80 s", "no leader: 10 s to 10.002 s", "r3 power loss: 10 s to 72.5 s"]
+    assert page.get_attribute(".tp-name.tp-shaded", "title") == "r3 power loss: 10 s to 72.5 s"
+
+
+@pytest.mark.slow
+def test_text_keeps_its_size_on_a_phone(page: Any):
+    page.set_viewport_size({"width": 420, "height": 900})
+    spans = [Span(kind=SpanKind.SHADED, label="r3 power loss", start_s=10, end_s=70)]
+    show(page, [create_drawing(Series(np.array([0.0, 100]), np.ones(2)), spans=spans)])
+    fonts = page.locator(".tp-name, .tp-title, .tp-entry, .tp-hint").evaluate_all(
+        "(texts) => texts.map((text) => getComputedStyle(text).fontSize)"
+    )
+    fonts.append(page.evaluate("document.querySelector('canvas').getContext('2d').font"))
+    assert min(float(font.partition("px")[0]) for font in fonts) >= 12
 
 
 def test_steps_that_repeat_a_value_add_nothing_to_the_page():

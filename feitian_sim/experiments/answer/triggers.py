@@ -88,7 +88,7 @@ def list_fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     ends_s: defaultdict[tuple[str, str], deque[float]] = defaultdict(deque)
     for ended in iterate_facts(run, "faults.ended"):
         ends_s[ended.fault, ended.target].append(ended.time_s)
-    roles = {row.fault: _name_role(row.role, row.position) for row in iterate_facts(run, "faults.role_targeted")}
+    roles = {row.fault: name_role(row.role, row.position) for row in iterate_facts(run, "faults.role_targeted")}
     windows = []
     for started in _iterate_starts(run, trigger_times.FAULT_STARTED):
         own_ends_s = ends_s[started.fault, started.target]
@@ -120,10 +120,10 @@ def name_role_fault(kind: str, role: str, target_count: int = 1) -> str:
     return f"{target_count:,} {roles} {plural}"
 
 
-def _name_role(role: str, position: str) -> str:
+def name_role(role: str, position: str) -> str:
     """Return a role such as ``rds.primary`` in words. ``position`` is ``leader``, ``follower`` or empty."""
     if alias := _ROLE_ALIASES.get((role, position)):
-        return _name_role(alias, "")
+        return name_role(alias, "")
     system, _, part = role.partition(".")
     if position and part in _ELECTED_ROLES:
         part = ""

@@ -3,8 +3,8 @@
 ``feitian run`` and ``feitian explore`` write it as one file (:mod:`.page`). ``feitian dayu serve`` serves the same page
 while a rollout waits for the operator's approval (:mod:`.server`, :mod:`.gate`).
 
-Python decides what is shown: the views of machines (:mod:`..machine_views`), the curves (:mod:`..curves`) and the facts
-(:mod:`.fact_tables`). Their columns are packed into one compressed block (:mod:`.packing`). The scripts in ``static/``
-only draw and search: each file is one part of the page, and ``main.js`` joins them. Plots are drawn by uPlot, which is
-vendored in ``static/uplot/`` with its licence, so that the page needs no network.
+Python decides what is shown: the views of machines (:mod:`..machine_views`), their leaders (:mod:`.leaders`), the curves
+(:mod:`..curves`) and the facts (:mod:`.fact_tables`, :mod:`.annotations`). Their columns are packed into one compressed
+block (:mod:`.packing`). The scripts in ``static/`` only draw and search: each file is one part of the page, and
+``main.js`` joins them. Plots are drawn as on the report's page (:mod:`..formats.charts`).
 """

@@ -1,8 +1,8 @@
 """Selects the facts that the console page includes, and marks their importance.
 
 A page includes all facts of a run if they fit. Otherwise rare kinds are kept in full, and each frequent kind is reduced
-to its failures, its slowest requests and an evenly spaced sample of the rest. Views and plots are always computed from
-all facts.
+to its failures, its facts of the timeline, its slowest requests and an evenly spaced sample of the rest. Views and plots
+are always computed from all facts.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel.measures.tables import Column
+from feitian_sim.report.console.annotations import TIMELINE_END, TIMELINE_KIND, TIMELINE_WORDS
 from feitian_sim.report.console.packing import Packed, Packer
 from feitian_sim.report.data.machine_views import Ints
 from feitian_sim.report.data.stored_run import StoredRun, flag_failed_facts, is_routine
@@ -51,7 +52,8 @@ def _choose_rows(columns: Mapping[str, Column], rows: Ints, count: int) -> Ints:
     if len(rows) <= count:
         return rows
     is_kept = np.zeros(len(rows), dtype=np.bool_)
-    is_kept[_sample_evenly(np.flatnonzero(flag_failed_facts(columns)[rows]), count // 2)] = True
+    is_notable = flag_failed_facts(columns) | (columns.get(TIMELINE_WORDS, "") != "")
+    is_kept[_sample_evenly(np.flatnonzero(is_notable[rows]), count // 2)] = True
     slowest = int(count * _SLOWEST_RATIO)
     if "start_s" in columns and slowest:
         is_kept[np.argpartition(columns["start_s"][rows] - columns["time_s"][rows], slowest)[:slowest]] = True
@@ -67,8 +69,9 @@ def pack_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> dict
     """Pack ``rows`` for the page: the time and kind of each fact in time order, and one table per kind."""
     times_s = np.concatenate([np.zeros(0), *(run.facts[kind]["time_s"][chosen] for kind, chosen in rows.items())])
     kinds = np.repeat(np.arange(len(rows)), [len(chosen) for chosen in rows.values()])
-    # At equal times faults come first, then hardware facts, so that causes precede their effects.
-    ranks = np.array([{"faults": 0, "hardware": 1}.get(kind.partition(".")[0], 2) for kind in rows], dtype=np.int64)
+    # At equal times faults come first, then hardware facts, so that causes precede their effects. The timeline is last.
+    parts = {"faults": 0, "hardware": 1}
+    ranks = np.array([parts.get(kind.partition(".")[0], 2) + (kind == TIMELINE_KIND) for kind in rows], dtype=np.int64)
     order = np.lexsort((ranks[kinds], times_s))
     return {
         "times": packer.pack_seconds(times_s[order]),
@@ -84,6 +87,7 @@ def _pack_table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[s
     return {
         "name": kind,
         "loads": loads,
+        "isTimeline": kind == TIMELINE_KIND,
         "isRoutine": is_routine(run, kind),
         "rows": packer.pack_integers(rows),
         "trouble": packer.pack_integers(_is_trouble(kind, columns)[rows]),
@@ -106,4 +110,6 @@ def _pack_field(name: str, values: Column, times_s: Column, packer: Packer) -> P
     if name in _INSTANTS and values.dtype.kind == "f":
         # Stored as the time before the fact, which is a smaller number than the timestamp.
         return packer.pack_seconds(times_s - values) | {"before": True}
-    return packer.pack_column(values)
+    if name == TIMELINE_END:
+        return packer.pack_seconds(values) | {"isHidden": True}
+    return packer.pack_column(values) | ({"isHidden": True} if name == TIMELINE_WORDS else {})

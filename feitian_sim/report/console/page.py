@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from importlib.resources import files
 from math import inf
 from pathlib import Path
@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
+from feitian_sim.experiments.answer.answer import MAX_SEGMENTS, Answer
 from feitian_sim.experiments.answer.triggers import Window, list_fault_windows, name_role_fault
 from feitian_sim.experiments.results.confinement import join_child, open_output_file, write_file
 from feitian_sim.experiments.results.original_pages import set_aside_pages
@@ -24,12 +24,15 @@ from feitian_sim.kernel.measures.request_bins import list_binned_kinds
 from feitian_sim.kernel.measures.tables import count_rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.shell import format_command
+from feitian_sim.report.console.annotations import annotate_run
 from feitian_sim.report.console.fact_tables import downsample_facts, pack_facts, select_rows_between
+from feitian_sim.report.console.leaders import trace_leaders
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.data.curves import Curves, build_curves
 from feitian_sim.report.data.machine_views import STATES, View, build_views
 from feitian_sim.report.data.run_data import RunData, read_timeline
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
+from feitian_sim.report.formats.charts import read_chart_library, read_chart_style
 
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 MAX_FACTS = 1_500_000
@@ -86,10 +89,9 @@ def render_html(found: dict[str, Any] | None) -> str:
     def concatenate_files(*names: str) -> str:
         return "\n".join(static.joinpath(name).read_text(encoding="utf-8") for name in names)
 
-    licence = f"/* uPlot\n{concatenate_files('uplot/LICENSE')}*/\n"
     parts = {
-        "style": theme.read_text(encoding="utf-8") + concatenate_files("uplot/uPlot.min.css", "console.css"),
-        "library": licence + concatenate_files("uplot/uPlot.iife.min.js"),
+        "style": theme.read_text(encoding="utf-8") + read_chart_style() + concatenate_files("console.css"),
+        "library": read_chart_library(),
         "script": concatenate_files(*(f"{name}.js" for name in _SCRIPTS)),
         # Escape "<", so that no text of a run can close the enclosing element.
         "document": json.dumps(found, separators=(",", ":"), allow_nan=False).replace("<", "\\u003c"),
@@ -102,13 +104,16 @@ def build_document(
 ) -> dict[str, Any]:
     """Everything that the page shows of a run, as JSON data."""
     views = [*build_views(run), *more_views]
-    wanted = select_rows_between(run, from_s, to_s)
+    data = RunData(run.results.directory)
+    answer = _read_answer(run, data)
+    listed = annotate_run(run, answer)
+    wanted = select_rows_between(listed, from_s, to_s)
     wanted_count = sum(map(len, wanted.values()))
     count = min(wanted_count, MAX_FACTS)
     while True:
         packer = Packer()
-        kept = downsample_facts(run, wanted, count)
-        packed = {"views": [_pack_view(view, packer) for view in views], "facts": pack_facts(run, kept, packer)}
+        kept = downsample_facts(listed, wanted, count)
+        packed = {"views": [_pack_view(view, packer) for view in views], "facts": pack_facts(listed, kept, packer)}
         block = packer.block()
         if len(block) <= MAX_BLOCK_BYTES or count <= MAX_FACTS // 100:
             break
@@ -133,7 +138,7 @@ def build_document(
             f"{', '.join(cut)} only a part, failures and slow requests first. Racks and plots are made of all. For all "
             "events of a shorter time, use feitian explore with --from and --to."
         )
-    return _build_overview(run) | packed | {"notices": notices, "block": block}
+    return _build_overview(run, data, answer.timeline.cuts_s) | packed | {"notices": notices, "block": block}
 
 
 def _describe_fault(fault: Window) -> list[object]:
@@ -142,12 +147,16 @@ def _describe_fault(fault: Window) -> list[object]:
     return [fault.kind, fault.target, _round_to_tick(fault.start_s), _round_to_tick(fault.end_s), *names]
 
 
-def _build_overview(run: StoredRun) -> dict[str, Any]:
-    data = RunData(run.results.directory)
-    faults = list_fault_windows(run.tables, run.duration_s)
+def _read_answer(run: StoredRun, data: RunData) -> Answer:
+    """Return findings with the timeline of this run. Those of the folder are about its first run."""
     # Building a timeline imports every system, so the stored one is preferred.
-    is_stored = run.number == 0 and bool(data.answer.timeline.segments)
-    cuts_s = (data.answer.timeline if is_stored else read_timeline(run.tables)).cuts_s
+    if run.number == 0 and data.answer.timeline.segments:
+        return data.answer
+    return replace(data.answer, timeline=read_timeline(run.tables), decisions=(), duration_s=run.duration_s)
+
+
+def _build_overview(run: StoredRun, data: RunData, cuts_s: Sequence[float]) -> dict[str, Any]:
+    faults = list_fault_windows(run.tables, run.duration_s)
     is_alone = len(run.results.digests) == 1
     folder = run.results.directory
     if folder.suffix == ".partial":
@@ -167,6 +176,10 @@ def _build_overview(run: StoredRun) -> dict[str, Any]:
         "zones": list(run.zones.items()),
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
+        "leaders": [
+            {"name": name, "changes": [[_round_to_tick(time_s), machine] for time_s, machine in changes]}
+            for name, changes in trace_leaders(run).items()
+        ],
         "faults": [_describe_fault(fault) for fault in faults],
         "cuts": [_round_to_tick(time_s) for time_s in cuts_s[1:]] if len(cuts_s) <= MAX_SEGMENTS else [],
         "alarms": _list_alarms(run),

@@ -6,7 +6,6 @@ Each figure's element holds its :class:`TimePlot` as JSON, in seconds and base u
 from __future__ import annotations
 
 import math
-from importlib.resources import files
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -14,6 +13,7 @@ from jinja2.utils import htmlsafe_json_dumps
 from markupsafe import Markup
 
 from feitian_sim.report.figures.drawing.units import Scale, scale_of
+from feitian_sim.report.formats.charts import read_chart_library, read_chart_style, read_static
 
 if TYPE_CHECKING:
     from feitian_sim.report.data.series import Floats
@@ -54,16 +54,10 @@ def format_time_plot(drawing: Drawing) -> Markup:
 
 def format_time_plot_assets() -> Markup:
     """Return the style and the scripts of all time plots, for the end of the page's body."""
-    uplot = files("feitian_sim.report") / "console" / "static" / "uplot"
-    static = files("feitian_sim.report.formats") / "static"
-    style = (uplot / "uPlot.min.css").read_text("utf-8") + (static / "time_plots.css").read_text("utf-8")
-    licence = (uplot / "LICENSE").read_text("utf-8")
-    library = (uplot / "uPlot.iife.min.js").read_text("utf-8")
-    script = (static / "time_plots.js").read_text("utf-8")
     return Markup(
-        f"<style>{style}</style>\n"
-        f"<script>/* uPlot\n{licence}*/\n{library}</script>\n"
-        f'<script type="module">{script}</script>'
+        f"<style>{read_chart_style()}{read_static('time_plots.css')}</style>\n"
+        f"<script>{read_chart_library()}</script>\n"
+        f'<script type="module">{read_static("time_plots.js")}</script>'
     )
 
 
@@ -74,7 +68,7 @@ def _describe_span(span: Span) -> dict[str, Any]:
         "start": span.start_s,
         "end": span.end_s,
         "isNamed": span.is_named,
-        "colour": span.style.colour if span.style else None,
+        "colour": span.style.colour if span.style else span.colour or None,
     }
 
 

@@ -24,22 +24,35 @@ _SOURCES = MappingProxyType(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Event:
+class Event:
+    """A row of the timeline, or one of the events that share a row."""
+
     start_s: float
     #: Zero for an instant, and a lower bound if the event had not ended when the run did.
     duration_s: float
     #: ``Fault``, ``Operation``, ``Workload``, or the name of a system.
     source: str
     text: str
+    #: The events that share this row; none if it is a single event.
+    parts: tuple[Event, ...] = ()
+
+
+def list_rows(answer: Answer) -> list[Event]:
+    """Return the rows of the timeline in order of time."""
+    return sorted([*_list_triggers(answer), *_list_periods(answer), *_list_decisions(answer)], key=attrgetter("start_s"))
+
+
+def format_duration(event: Event) -> str:
+    """Return the duration of an event; empty for an instant."""
+    return format_seconds(event.duration_s) if event.duration_s else ""
 
 
 def tabulate_timeline(answer: Answer, scope: str = "") -> Table:
     """Return the events of the first run in order of time. ``scope`` is `` in run 0`` or empty."""
-    events = [*_list_triggers(answer), *_list_periods(answer), *_list_decisions(answer)]
-    events.sort(key=attrgetter("start_s"))
+    events = list_rows(answer)
     starts = format_times([round(event.start_s, 3) for event in events])
     rows = [
-        Row((start, format_seconds(event.duration_s) if event.duration_s else "", event.source, event.text))
+        Row((start, format_duration(event), event.source, event.text))
         for start, event in zip(starts, events, strict=True)
     ]
     legend = _explain_other_systems(answer)
@@ -81,7 +94,7 @@ def _explain_other_systems(answer: Answer) -> list[str]:
     return list(filter(None, sentences))
 
 
-def _list_triggers(answer: Answer) -> Iterator[_Event]:
+def _list_triggers(answer: Answer) -> Iterator[Event]:
     by_kind: dict[str, list[Trigger]] = {}
     for trigger in answer.timeline.triggers:
         by_kind.setdefault(trigger.kind, []).append(trigger)
@@ -93,7 +106,7 @@ def _list_triggers(answer: Answer) -> Iterator[_Event]:
         yield from _limit_rows([[event] for event in events], kind)
 
 
-def _list_periods(answer: Answer) -> Iterator[_Event]:
+def _list_periods(answer: Answer) -> Iterator[Event]:
     by_state: dict[tuple[str, str], list[Period]] = {}
     for period in answer.timeline.periods:
         by_state.setdefault((period.system, period.state), []).append(period)
@@ -104,8 +117,8 @@ def _list_periods(answer: Answer) -> Iterator[_Event]:
         yield from _limit_rows(_split_into_bursts(events) if is_detection else [[event] for event in events], state)
 
 
-def _split_into_bursts(events: Sequence[_Event]) -> list[list[_Event]]:
-    bursts: list[list[_Event]] = []
+def _split_into_bursts(events: Sequence[Event]) -> list[list[Event]]:
+    bursts: list[list[Event]] = []
     for event in sorted(events, key=attrgetter("start_s")):
         if not bursts or event.start_s - bursts[-1][0].start_s > _BURST_S:
             bursts.append([])
@@ -113,7 +126,7 @@ def _split_into_bursts(events: Sequence[_Event]) -> list[list[_Event]]:
     return bursts
 
 
-def _limit_rows(groups: Sequence[Sequence[_Event]], kind: str) -> list[_Event]:
+def _limit_rows(groups: Sequence[Sequence[Event]], kind: str) -> list[Event]:
     """Return one event for each group of events of one kind. Too many share one, which says when the last started."""
     if len(groups) <= _MAX_ROWS_OF_A_KIND:
         return [_combine(group, kind) if len(group) > 1 else group[0] for group in groups]
@@ -125,23 +138,23 @@ def _limit_rows(groups: Sequence[Sequence[_Event]], kind: str) -> list[_Event]:
     return [replace(combined, text=f"{combined.text}, the last at {format_seconds(last_start_s)}")]
 
 
-def _list_decisions(answer: Answer) -> Iterator[_Event]:
+def _list_decisions(answer: Answer) -> Iterator[Event]:
     for decision in answer.decisions:
         if decision.start_s is not None:
             source = get_system_name(decision.subsystem)
             yield _create_event(answer, decision.start_s, decision.end_s, source=source, text=decision.text)
 
 
-def _create_event(answer: Answer, start_s: float, end_s: float | None, *, source: str, text: str) -> _Event:
+def _create_event(answer: Answer, start_s: float, end_s: float | None, *, source: str, text: str) -> Event:
     duration_s = AtLeast(answer.duration_s - start_s) if end_s is None else end_s - start_s
-    return _Event(start_s=start_s, duration_s=duration_s, source=source, text=text)
+    return Event(start_s=start_s, duration_s=duration_s, source=source, text=text)
 
 
-def _combine(events: Sequence[_Event], kind: str) -> _Event:
+def _combine(events: Sequence[Event], kind: str) -> Event:
     """Return one event with the first start, the count and the longest duration. Events may overlap, so it has no sum."""
     text = f"{kind}, {len(events):,} times"
     if longest_s := max(event.duration_s for event in events):
         text += f", longest {format_seconds(longest_s)}"
     if open_count := sum(isinstance(event.duration_s, AtLeast) for event in events):
         text += f", {open_count:,} not ended when the run did"
-    return replace(min(events, key=attrgetter("start_s")), duration_s=0.0, text=text)
+    return replace(min(events, key=attrgetter("start_s")), duration_s=0.0, text=text, parts=tuple(events))

@@ -21,7 +21,9 @@ from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.console.page import build_document, render_html
+from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.stored_run import StoredRun
+from feitian_sim.report.sections.timeline import tabulate_timeline
 from tests.support.report.browser import show, tab
 from tests.support.report.day_cut import CUT, SCENARIO
 
@@ -98,7 +100,10 @@ def test_the_slider_moves_racks_plots_and_list(page: Any, day: Results):
 
 def test_the_filters_count_what_the_tables_count(page: Any, day: Results):
     show(page, console(day), "level=all")
-    expect_count(page, sum(len(day.table(kind)) for kind in day.kinds))
+    answer = RunData(day.directory).answer
+    decisions = [decision for decision in answer.decisions if decision.start_s is not None]
+    timeline = [*answer.timeline.triggers, *answer.timeline.periods, *decisions]
+    expect_count(page, sum(len(day.table(kind)) for kind in day.kinds) + len(timeline))
     page.select_option("#filter-part", "pangu")
     expect_count(page, sum(len(day.table(kind)) for kind in day.kinds if kind.startswith("pangu.")))
     page.select_option("#filter-kind", "pangu.repair")
@@ -114,6 +119,29 @@ def test_the_filters_count_what_the_tables_count(page: Any, day: Results):
     page.select_option("#filter-kind", "ace.page")
     page.fill("#filter-text", "PRODUCT")
     expect_count(page, (day.table("ace.page").op == "product").sum())
+
+
+def test_each_row_of_the_timeline_is_found_by_its_words(page: Any, day: Results):
+    rows = tabulate_timeline(RunData(day.directory).answer).rows
+    assert any("times" in row.cells[3] for row in rows), "some events share a row"
+    show(page, console(day), "part=timeline")
+    for _, _, source, text in (row.cells for row in rows):
+        page.evaluate("(text) => (location.hash = new URLSearchParams({ part: 'timeline', text }))", f"{source} {text}")
+        expect(page.locator("#filter-text")).to_have_value(f"{source} {text}")
+        assert f"source {source} event {text.partition(', ')[0]}" in " ".join(page.inner_text("#rows").split())
+
+
+def test_each_system_has_its_leader_and_each_database_its_primary(page: Any, day: Results):
+    stopped_s = day.table("pangu.master_stopped").time_s[0]
+    first, second = day.table("pangu.master_ready").machine[:2]
+    show(page, console(day))
+    for time_s, machine in ((stopped_s - 1, first), (stopped_s + 0.1, "none"), (240, second)):
+        slide(page, round(time_s, 3))
+        assert f"Pangu leader: {machine}" in page.inner_text("#leaders")
+    primary = day.table("rds.primary_located").iloc[-1]
+    assert f"RDS primary of {primary.database}: {primary.host}" in page.inner_text("#leaders")
+    assert f"Fuxi leader: {day.table('fuxi.master_ready').machine.iloc[-1]}" in page.inner_text("#leaders")
+    assert "RDS" in page.get_by_role("option", name=primary.host, exact=True).locator(".leads").text_content()
 
 
 def test_a_machine_and_a_chunk_have_their_histories(page: Any, day: Results):

@@ -1,6 +1,7 @@
 // Address: what the page shows, kept behind the # of its address, so that a view can be shared.
 
-const DEFAULTS = { t: "", view: "", choice: "", level: "", part: "", kind: "", machine: "", text: "", story: "", zoom: "", theme: "" };
+// `event` is the fact that is chosen in the list, and `why` the one that is chosen in the story.
+const DEFAULTS = { t: "", view: "", choice: "", level: "", part: "", kind: "", machine: "", text: "", event: "", story: "", why: "", zoom: "", theme: "" };
 // Browsers refuse to change an address hundreds of times in a few seconds.
 const WRITE_EVERY_MS = 400;
 
@@ -26,7 +27,7 @@ class Address {
   set(changes) {
     const isNewStory = "story" in changes && changes.story !== this.shown.story;
     if (isNewStory) this.write();
-    this.apply(changes);
+    this.apply(isNewStory ? { why: "", ...changes } : changes);
     if (isNewStory) history.pushState(null, "", this.text());
     else this.timer ??= setTimeout(() => this.write(), WRITE_EVERY_MS);
   }

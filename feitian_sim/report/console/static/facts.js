@@ -112,9 +112,9 @@ class Facts {
     return this.mask(kind.trouble, (one) => one);
   }
 
-  /** The mask of the events: all but samples and requests that succeeded. */
+  /** The mask of the events: all but samples and requests that succeeded, unless the timeline has them. */
   events(kind) {
-    return !kind.isRoutine || this.troubles(kind);
+    return !kind.isRoutine || either(this.troubles(kind), this.mask(kind.field.get("timeline words"), Boolean));
   }
 
   /** The mask for a word of a search: `field=value`, a whole number, or a part of a kind or a text. */

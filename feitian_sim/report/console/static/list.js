@@ -27,8 +27,9 @@ class FactList {
     }
     $("clear").addEventListener("click", () => address.set(Object.fromEntries(FILTERS.map((key) => [key, ""]))));
     this.listen();
+    address.watch(["event"], () => (this.chosenFact = address.shown.event ? facts.named(address.shown.event) : undefined));
     address.watch(FILTERS, () => this.filter());
-    address.watch(["t"], () => this.follow());
+    address.watch(["t", "event"], () => this.follow());
     new ResizeObserver(() => {
       this.visible = Math.max(1, Math.floor($("list").clientHeight / ROW_PIXELS));
       this.stretch();
@@ -49,10 +50,20 @@ class FactList {
     list.addEventListener("keydown", (event) => {
       const steps = { ArrowUp: -1, ArrowDown: 1, PageUp: -this.visible, PageDown: this.visible, Enter: 0 }[event.key];
       if (steps === undefined || !this.found.length) return;
-      const from = this.chosen ?? this.page.facts.until(this.found, this.page.time) - 1;
+      const from = this.isAtChosen ? this.chosen : this.page.facts.until(this.found, this.page.time) - 1;
       this.choose(clamp(from + steps, 0, this.found.length - 1), event.key === "Enter");
       event.preventDefault();
     });
+  }
+
+  /** The place of the chosen fact in the list; undefined if none is chosen, or the filters hide it. */
+  get chosen() {
+    const place = firstAfter(0, this.found.length, (i) => this.found[i] >= this.chosenFact);
+    return this.chosenFact !== undefined && this.found[place] === this.chosenFact ? place : undefined;
+  }
+
+  get isAtChosen() {
+    return this.chosen !== undefined && Math.abs(this.page.facts.times[this.chosenFact] - this.page.time) < 1e-6;
   }
 
   /** Go to the time of a row, which stays where it is, and perhaps open its story. */
@@ -61,8 +72,8 @@ class FactList {
     const fact = this.found[place];
     this.isChoosing = true;
     this.page.goTo(facts.times[fact]);
+    address.set({ event: facts.name(fact) });
     this.isChoosing = false;
-    this.chosen = place;
     if (opens) address.set({ story: storyOf(facts, fact) });
     this.scrollTo(clamp(this.first, place - this.visible + 1, place));
   }
@@ -99,8 +110,9 @@ class FactList {
 
   follow() {
     if (this.isChoosing) return;
-    this.chosen = undefined;
-    this.scrollTo(this.page.facts.until(this.found, this.page.time) - Math.ceil(this.visible * 0.6));
+    // Many facts may have the time of the chosen one.
+    const past = this.isAtChosen ? this.chosen + 1 : this.page.facts.until(this.found, this.page.time);
+    this.scrollTo(past - Math.ceil(this.visible * 0.6));
   }
 
   scrollTo(first) {
@@ -134,7 +146,7 @@ function fieldsOf(page, fact, tabindex) {
   const { facts, address } = page;
   const fields = facts.kind(fact).fields.flatMap((field) => {
     const value = facts.value(fact, field.name);
-    if (value === "") return [];
+    if (value === "" || field.isHidden) return [];
     const [label, text] = fieldWords(field, value);
     const story = storyOfField(page, fact, field.name, value);
     const shown = story ? element("button", { class: "link", tabindex, "data-story": story, click: () => address.set({ story }) }, text) : text;

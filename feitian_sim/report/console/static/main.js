@@ -8,11 +8,12 @@ class Page {
     this.places = new Map(run.machines.map((name, place) => [name, place]));
   }
 
-  /** The chosen time in seconds. A run is opened at its first fault that lasts, and a rollout at its end. */
+  /** The chosen time in seconds. Without one, a run is opened at the chosen event or its first fault that lasts, and a rollout at its end. */
   get time() {
     const { run, address } = this;
     const given = Number.parseFloat(address.shown.t);
     if (Number.isFinite(given)) return clamp(given, 0, run.duration);
+    if (address.shown.event) this.firstTime ??= this.facts.times[this.facts.named(address.shown.event)];
     return (this.firstTime ??= run.rollout ? run.duration : inMicroseconds(run.faults.find((one) => one[3] > one[2])?.[2] ?? 0));
   }
 

@@ -1,4 +1,4 @@
-// Plots: the curves of the run by uPlot, with the faults shaded, the cuts as lines, and one cursor at the chosen time.
+// Plots: the curves of the run by chart.js, with the faults shaded, the cuts as lines, and one cursor at the chosen time.
 //
 // A step in time draws nothing again: it moves the cursors and writes the values.
 
@@ -7,6 +7,9 @@ const COLOURS = 7;
 const TONE_COLOURS = { red: 1, purple: 3, yellow: 4, sky: 5, empty: 6 };
 const DASHES = [[], [6, 3], [2, 2], [8, 3, 2, 3]];
 const PLOT_HEIGHT = 104;
+const PLOT_AXIS_PX = 68;
+const PLOT_EDGE_PX = 26;
+const TICK_GAP_PX = 70;
 
 class Plots {
   constructor(page) {
@@ -56,16 +59,20 @@ class Plots {
     for (const { chart } of this.drawn) chart.destroy();
     $("plots").replaceChildren();
     $("plots-card").hidden = !run.plots.length;
-    const style = getComputedStyle(document.documentElement);
     const size = this.size;
-    this.drawn = run.plots.map((plot) => this.plot(plot, (name) => style.getPropertyValue(`--${name}`), size));
+    this.drawn = run.plots.map((plot) => this.plot(plot, size));
     this.showTime();
   }
 
-  plot(plot, colour, size) {
+  plot(plot, size) {
     const { page } = this;
-    const looks = plot.series.map(({ tone }, place) => ({
-      stroke: colour(`c${TONE_COLOURS[tone] ?? place % COLOURS}`),
+    const curves = plot.series.map(({ tone, values }, place) => ({
+      // The last value holds until the end of the run.
+      times: [...plot.times, page.run.duration],
+      values: [...values, values.at(-1) ?? null],
+      steps: true,
+      colour: readStyle(`--c${TONE_COLOURS[tone] ?? place % COLOURS}`),
+      width: 1.5,
       dash: DASHES[Math.floor(place / 2) % DASHES.length],
     }));
     const values = plot.series.map(() => element("b"));
@@ -76,83 +83,53 @@ class Plots {
         event.currentTarget.setAttribute("aria-pressed", show);
       };
       const attributes = { class: "link", "aria-pressed": true, title: "Show or hide", click };
-      return element("button", attributes, lineSample(looks[place]), `${label}:`, values[place]);
+      return element("button", attributes, createLineKey(curves[place]), `${label}:`, values[place]);
     });
     const valueWidth = { s: "6.5ch", "B/s": "8.5ch", "/s": "5ch" }[plot.unit] ?? "3ch";
     const head = element("div", { class: "plot-head", style: `--value-width: ${valueWidth}` }, element("h3", {}, plot.title), element("div", {}, keys));
     const box = element("div", { class: "plot" }, head);
     $("plots").append(box);
-    const axis = { stroke: colour("soft"), font: "11px system-ui, sans-serif", ticks: { show: false }, grid: { stroke: colour("grid"), width: 1 } };
-    const options = {
+    const getStep = () => timeStep(((this.span.max - this.span.min) * TICK_GAP_PX) / (this.size.width - PLOT_AXIS_PX - PLOT_EDGE_PX));
+    const chart = createTimeChart(box, {
       ...size,
-      padding: [8, 22, 0, 0],
-      legend: { show: false },
-      cursor: { y: false, points: { show: false }, sync: { key: "time" }, drag: { setScale: false, dist: 5 }, bind: { dblclick: () => null } },
-      scales: {
-        x: { time: false, ...this.span },
-        y: plot.isLog ? { distr: 3, range: (_, min, max) => decades(min, max) } : { range: (_, min, max) => [0, (max || 1) * 1.05] },
+      padding: [8, PLOT_EDGE_PX, 0, 0],
+      curves,
+      timeAxis: { size: 22, getRange: () => [this.span.min, this.span.max], getStep, formatTick: (time) => tickLabel(time, getStep()) },
+      valueAxis: {
+        size: PLOT_AXIS_PX,
+        kind: plot.isLog ? "log" : "linear",
+        getLimits: plot.isLog ? wholeDecades : (_, highest) => [0, (highest || 1) * 1.05],
+        tickCount: 4,
+        isCount: !plot.unit,
+        formatTick: (tick) => (plot.isLog && tick > 100 ? `${counted(tick)} s` : quantity(tick, plot.unit)),
       },
-      axes: [
-        { ...axis, size: 22, gap: 7, space: 64, incrs: TIME_STEPS, values: (_, ticks, a, b, step) => ticks.map((time) => tickLabel(time, step)) },
-        { ...axis, size: 62, gap: 5, space: 22, ...valueAxis(plot) },
-      ],
-      series: [
-        {},
-        ...looks.map(({ stroke, dash }) => ({
-          stroke,
-          dash: dash.map((length) => length * devicePixelRatio),
-          width: 1.5,
-          paths: uPlot.paths.stepped({ align: 1 }),
-          points: { show: false },
-        })),
-      ],
-      hooks: {
-        drawAxes: [(chart) => this.shadeFaults(chart, colour)],
-        setSelect: [(chart) => this.selected(chart)],
-        setCursor: [(chart) => this.hover(chart.cursor.left >= 0 ? chart.posToVal(chart.cursor.left, "x") : undefined)],
-      },
-    };
-    const chart = new uPlot(options, stepsToTheEnd(plot, page.run.duration), box);
+      paintBehind: (chart) => this.shadeFaults(chart),
+      onZoom: (range) => this.zoomTo(...range),
+    });
     const cursor = element("div", { class: "cursor" });
-    chart.over.append(cursor);
-    chart.over.addEventListener("click", () => page.goTo(Number(chart.posToVal(chart.cursor.left, "x").toFixed(3))));
+    const pointer = element("div", { class: "chart-cursor", hidden: "" });
+    chart.over.append(cursor, pointer);
+    chart.over.addEventListener("pointermove", (event) => this.hover(readPointedTime(chart, event)));
+    chart.over.addEventListener("pointerleave", () => this.hover(undefined));
+    chart.over.addEventListener("click", (event) => page.goTo(Number(readPointedTime(chart, event).toFixed(3))));
     chart.over.addEventListener("dblclick", () => page.address.set({ zoom: "" }));
-    return { plot, chart, cursor, values };
+    return { plot, chart, cursor, pointer, values };
   }
 
-  selected(chart) {
-    const { left, width } = chart.select;
-    if (width < 5) return;
-    const span = [left, left + width].map((pixel) => chart.posToVal(pixel, "x"));
-    for (const one of this.drawn) one.chart.setSelect({ left: 0, width: 0 }, false);
-    this.zoomTo(...span);
-  }
-
-  shadeFaults(chart, colour) {
-    const { ctx, bbox } = chart;
-    const [windows, starts] = [new Path2D(), new Path2D()];
-    const { min, max } = chart.scales.x;
-    for (const [, , start, end] of this.page.run.faults) {
-      if (start > max || end < min) continue;
-      const [left, right] = [start, end].map((time) => chart.valToPos(clamp(time, min, max), "x", true));
-      windows.rect(left, bbox.top, right - left, bbox.height);
-      // A tick at the top marks each start: faults may overlap, or have no duration.
-      if (start >= min) starts.rect(left - devicePixelRatio, bbox.top, 2 * devicePixelRatio, 6 * devicePixelRatio);
-    }
-    for (const time of this.page.run.cuts) {
-      if (time >= min && time <= max) starts.rect(chart.valToPos(time, "x", true), bbox.top, devicePixelRatio / 2, bbox.height);
-    }
-    ctx.save();
-    ctx.fillStyle = colour("window");
-    ctx.fill(windows);
-    ctx.fillStyle = colour("window-line");
-    ctx.fill(starts);
-    ctx.restore();
+  shadeFaults(chart) {
+    const { faults, cuts } = this.page.run;
+    const line = readStyle("--window-line");
+    fillSpans(chart, faults.map(([, , start, end]) => [start, end]), readStyle("--window"));
+    // A tick at the top marks each start: faults may overlap, or have no duration.
+    fillSpans(chart, faults.map(([, , start]) => [start, start]), line, { minWidth: 2, height: 6 });
+    fillSpans(chart, cuts.map((time) => [time, time]), line, { minWidth: 0.5 });
   }
 
   hover(time) {
-    if (time === this.hovered) return;
-    this.hovered = time;
+    for (const { chart, pointer } of this.drawn) {
+      pointer.hidden = time === undefined;
+      if (!pointer.hidden) pointer.style.left = `${chart.valToPos(time, "x")}px`;
+    }
     this.showValues(time ?? this.page.time);
   }
 
@@ -171,29 +148,5 @@ class Plots {
   }
 }
 
-/** The data of a plot for uPlot. Each value holds until the next one, and the last until the end of the run. */
-function stepsToTheEnd(plot, duration) {
-  const times = plot.times.flatMap((time, place) => [time, time + 0.999 * ((plot.times[place + 1] ?? duration) - time)]);
-  return [times, ...plot.series.map(({ values }) => values.flatMap((value) => [value, value]))];
-}
-
-const decades = (min, max) => [10 ** Math.floor(Math.log10(min || 1e-3)), 10 ** (Math.floor(Math.log10(max || 1)) + 1)];
-
-function valueAxis({ unit, isLog }) {
-  if (!isLog) {
-    const steps = Array.from({ length: 18 }, (_, power) => [1, 2, 5].map((one) => one * 10 ** (power - 3))).flat();
-    return { incrs: steps.filter((step) => unit || step >= 1), values: (_, ticks) => ticks.map((tick) => quantity(tick, unit)) };
-  }
-  const splits = (chart, axis, min, max) => {
-    const [low, high] = [min, max].map((limit) => Math.round(Math.log10(limit)));
-    const stride = Math.ceil((high - low) / 4);
-    return Array.from({ length: Math.floor((high - low) / stride) + 1 }, (_, place) => 10 ** (low + place * stride));
-  };
-  return { splits, filter: (_, ticks) => ticks, values: (_, ticks) => ticks.map((tick) => (tick > 100 ? `${counted(tick)} s` : quantity(tick, unit))) };
-}
-
-function lineSample({ stroke, dash }) {
-  const holder = element("span");
-  holder.innerHTML = `<svg width="16" height="4"><path d="M0 2H16" stroke="${stroke}" stroke-width="2.5" stroke-dasharray="${dash}"/></svg>`;
-  return holder;
-}
+/** The limits of a logarithmic axis, for the powers of ten of its lowest and its highest value. */
+const wholeDecades = (lowest, highest) => [10 ** Math.floor(lowest ?? -3), 10 ** (Math.floor(highest ?? 0) + 1)];

@@ -22,6 +22,14 @@ function valueText(view, value) {
   return view.unit === "%" ? `${rounded(value / 100)} %` : `${counted(value)} ${view.unit}`;
 }
 
+/** The name of each leader and primary with its machine at a time, which is empty while there is none. */
+function leadersAt(run, time) {
+  return run.leaders.map(({ name, changes }) => {
+    const count = firstAfter(0, changes.length, (i) => changes[i][0] > time);
+    return { name, machine: changes[count - 1]?.[1] ?? "" };
+  });
+}
+
 /** The size of machines at which all racks fill a floor best. Machines are between one and six times as wide as high. */
 function bestLayout(racks, perRack, floorWidth, floorHeight) {
   let best = { area: 0, rows: Math.ceil(Math.sqrt(perRack)), width: 6, height: 6, gap: 1 };
@@ -79,6 +87,7 @@ class Racks {
     address.watch(["view", "choice"], () => this.choose());
     address.watch(["t", "view", "choice"], () => this.colour());
     address.watch(["t"], () => this.showPresent());
+    address.watch(["t"], () => this.showLeaders());
     address.watch(["story"], () => this.markChosen());
   }
 
@@ -131,6 +140,7 @@ class Racks {
   resize(perRack, { rows, width, height, gap }) {
     $("racks").style = `--rows: ${rows}; --columns: ${Math.ceil(perRack / rows)}; --width: ${width}px; --height: ${height}px; --gap: ${gap}px`;
     $("racks").className = width >= 44 && height >= 11 ? "named" : height < 7 ? "tiny" : "";
+    $("racks").classList.toggle("roomy", width >= 90 && height >= 11);
     this.showsNumbers = width >= 56 && height >= 11;
   }
 
@@ -152,6 +162,8 @@ class Racks {
     if (view.id !== "state") legend.push(element("span", { class: "soft" }, element("i", { class: "swatch down", "data-tone": "neutral" }), "down"));
     if (!view.categories.length) legend.push(element("span", { class: "soft" }, view.about));
     else if (this.hasMasters) legend.push(element("span", { class: "soft" }, element("i", { class: "swatch master", "data-tone": "neutral" }), "runs a master"));
+    const clients = run.machines.length - run.servers;
+    if (view.categories.length && clients) legend.push(element("span", { class: "soft" }, `not counted: ${plural(clients, "client machine")}`));
     $("legend").replaceChildren(...legend);
   }
 
@@ -167,7 +179,8 @@ class Racks {
       let sign = "";
       if (value !== UNKNOWN && counts.length) {
         ({ tone, sign } = view.categories[value]);
-        counts[value]++;
+        // The machines of clients follow the servers, and are no part of the cluster.
+        if (place < run.servers) counts[value]++;
       } else if (value !== UNKNOWN) {
         // Only zero has the faintest shade: one chunk at risk must not look like none.
         tone = `s${Math.ceil(((SHADES - 1) * value) / Math.max(choice.maximum, 1))}`;
@@ -182,6 +195,26 @@ class Racks {
       entry.lastChild.textContent = counted(counts[value]);
       entry.className = counts[value] ? "" : "none";
     });
+  }
+
+  /** Mark the machines of the leaders and primaries at the chosen time, and list them. */
+  showLeaders() {
+    const { run, time, places, address } = this.page;
+    const leaders = leadersAt(run, time);
+    const key = JSON.stringify(leaders);
+    if (key === this.leadersKey) return;
+    this.leadersKey = key;
+    for (const mark of $("racks").querySelectorAll(".leads")) mark.remove();
+    for (const machine of new Set(leaders.map((leader) => leader.machine))) {
+      const systems = new Set(leaders.filter((leader) => leader.machine === machine).map(({ name }) => name.split(" ")[0]));
+      this.cells[places.get(machine)]?.append(element("i", { class: "leads" }, "★", element("span", {}, ` ${[...systems].join(", ")}`)));
+    }
+    const entries = leaders.map(({ name, machine }) => {
+      const click = () => address.set({ story: `machine:${machine}` });
+      const where = machine ? element("button", { class: "link", click }, machine) : element("b", { class: "bad" }, "none");
+      return element("span", {}, `★ ${name}: `, where);
+    });
+    $("leaders").replaceChildren(...entries);
   }
 
   /** The faults that last and the alarms that fire at the chosen time. */
@@ -234,5 +267,6 @@ function machineSummary({ run, block, time }, place) {
   const values = run.views.map((view) => [titleOf(view), valueText(view, valueAt(block, view.choices[0], place, time))]);
   // Roles that every server has say nothing about this one.
   const roles = Object.keys(run.roles).filter((role) => run.roles[role].length < run.servers && run.roles[role].includes(place));
-  return [...values, ["Special roles", roles.join(", ")]];
+  const leads = leadersAt(run, time).filter(({ machine }) => machine === run.machines[place]);
+  return [...values, ["Now", leads.map(({ name }) => name).join(", ")], ["Special roles", roles.join(", ")]];
 }

@@ -46,13 +46,28 @@ function byField(sort, ...fields) {
   return ({ facts }, name) => ({ title: `${sort} ${name}`, found: facts.find((kind) => facts.equal(kind, fields, name)) });
 }
 
+/** The story of an event of the timeline: the events at its start and its end, and the trouble and the reruns between. */
+function timelineStory(facts, fact) {
+  const [start, end] = [facts.times[fact], facts.value(fact, "timeline end")];
+  const between = (found, from, to) => found.subarray(facts.until(found, from - 1e-6), facts.until(found, to + 1e-6));
+  const events = facts.find((kind) => !kind.isTimeline && facts.events(kind));
+  const text = facts.value(fact, "event");
+  const own = between(facts.find((kind) => !kind.isTimeline && facts.mask(kind.field.get("timeline words"), (words) => words.endsWith(text))), start, end);
+  return {
+    title: `Event of the timeline: ${text} (${facts.value(fact, "source")})`,
+    found: merged([fact], own, between(events, start, start), between(events, end, end), troubleBetween(facts, start, end)),
+    selected: own[0],
+    aside: ["With the events at its start and its end, and all trouble while it lasted, whatever its cause."],
+  };
+}
+
 const SORTS = {
   machine(page, name) {
     const { facts, places, address } = page;
     if (!places.has(name)) return { title: `Machine ${name}`, found: [] };
     const isNamed = naming(name, page.run.machines);
     const all = facts.find((kind) => facts.anyText(kind, isNamed));
-    const found = all.filter((fact) => !facts.kind(fact).isRoutine || facts.isTrouble(fact));
+    const found = facts.find((kind) => both(facts.anyText(kind, isNamed), facts.events(kind)));
     const click = () => address.set({ machine: name, level: "all", part: "", kind: "", text: "" });
     const rest = element("button", { class: "link", click }, `${counted(all.length - found.length)} samples and requests`);
     return {
@@ -133,6 +148,7 @@ const SORTS = {
 
   fact({ facts }, name) {
     const fact = facts.named(name);
+    if (fact !== undefined && facts.kind(fact).isTimeline) return timelineStory(facts, fact);
     return { title: `Event ${name}`, found: fact === undefined ? [] : [fact] };
   },
 };
@@ -146,7 +162,7 @@ function kindCounts(facts, found) {
 class Story {
   constructor(page) {
     this.page = page;
-    page.address.watch(["story"], () => this.open());
+    page.address.watch(["story", "why"], () => this.isChoosing || this.open());
     page.address.watch(["t"], () => this.showTime());
   }
 
@@ -164,16 +180,20 @@ class Story {
     const copy = element("button", { click: () => this.copy(copy) }, "Copy");
     const close = element("button", { title: "Close (Esc)", "aria-label": "Close the story", click: () => address.set({ story: "" }) }, "✕");
     const words = found.length ? aside : [`${empty} `, ...(sort === "machine" ? aside : [])];
+    // `feitian why` knows the facts of the run, not the events of its timeline.
+    const traceable = found.filter((fact) => !facts.kind(fact).isTimeline);
     $("story").replaceChildren(
       element("div", { class: "bar" }, element("h2", { class: "title grow", title }, title), close),
       this.summary,
-      found.length ? element("div", { class: "command" }, element("b", {}, "Why?"), this.code, copy) : "",
+      traceable.length ? element("div", { class: "command" }, element("b", {}, "Why?"), this.code, copy) : "",
       element("div", { class: "scroll" }, this.entries, element("p", { class: "aside" }, words)),
     );
     // The first trouble that is not the fault itself is the most informative.
     const isEffect = (fact) => facts.isTrouble(fact) && facts.kind(fact).part !== "faults";
-    this.selected = this.content.selected ?? (option ? undefined : (found.find(isEffect) ?? found.at(-1)));
-    if (found.length) this.showCommand(option || `--fact ${facts.name(this.selected)}`);
+    const named = address.shown.why ? facts.named(address.shown.why) : undefined;
+    const chosen = traceable.includes(named) ? named : undefined;
+    this.selected = chosen ?? this.content.selected ?? (option ? undefined : (traceable.find(isEffect) ?? traceable.at(-1)));
+    if (traceable.length) this.showCommand((chosen === undefined && option) || `--fact ${facts.name(this.selected)}`);
     this.entries.append(...this.entriesOf(this.groups()));
     this.showTime();
     // A long story is opened at the chosen time.
@@ -255,8 +275,12 @@ class Story {
         this.entries.querySelector(".selected")?.classList.remove("selected");
         entry.classList.add("selected");
         this.showCommand(`--fact ${facts.name((this.selected = fact))}`);
+        this.isChoosing = true;
+        page.address.set({ why: facts.name(fact) });
+        this.isChoosing = false;
       };
-      body.append(element("button", { class: "link why", title: "Show the command for this event", click }, "why?"), fieldsOf(page, fact));
+      if (!facts.kind(fact).isTimeline) body.append(element("button", { class: "link why", title: "Show the command for this event", click }, "why?"));
+      body.append(fieldsOf(page, fact));
     }
     return entry;
   }

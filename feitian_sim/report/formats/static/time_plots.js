@@ -1,25 +1,22 @@
-// Time plots: draws the record in each .time-plot element (see time_plots.py) with uPlot.
+// Time plots: draws the record in each .time-plot element (see time_plots.py) with chart.js.
 // All plots of the page share one cursor and one zoom. Times are in seconds, and values in base units.
 // Labels come from the user's scenario, so they reach the page only as text nodes.
 
-const AXIS_PX = 50; // Left of the plots, for the labels of the y axis.
+const AXIS_PX = 54; // Left of the plots, for the labels of the y axis.
 const EDGE_PX = 22; // Right of the plots, for half of the last time label.
 const TIME_AXIS_PX = 24;
 const PADDING_PX = 7; // Above and below a plot, for half of a label of the y axis.
-const CHARACTER_PX = 6.2; // In a label of an axis, on average.
+const CHARACTER_PX = 6.8; // In a label of an axis, on average.
 const NAME_GAP_PX = 6; // Between a bar and its name.
 const HEADING_PX = 20;
 const FIGURE_PX = 560; // The panels shrink to keep a figure this high, so that the main one fits the first screen.
 const MAX_PLOT_PX = [220, 140, 110]; // By the number of panels; the last one also for more.
 const MIN_PLOT_PX = 62;
-const MIN_DRAG_PX = 5;
-const MIN_ZOOM_S = 1e-3;
 const MAX_TOOLTIP_LINES = 12; // With more lines, the tooltip has only the panel under the pointer.
 const MAX_TOOLTIP_SPANS = 6;
 const DOTS_HEIGHT = 1.7; // A panel of dots is so many times as high as the others.
 const DOT_REACH_PX = 4; // The hover shows the highest dot within this distance of its time.
 const MIN_BOUND_GAP_PX = 9; // Between the hollow markers of a step curve.
-const NULL_EXPAND = 2; // For uPlot.join: a gap also covers the times that only other lines have.
 
 /** The colours of style.py that console.css defines for both themes. */
 const THEME_COLOURS = {
@@ -57,20 +54,12 @@ function create(tag, className, ...children) {
   return element;
 }
 
-function readStyle(property) {
-  return getComputedStyle(document.body).getPropertyValue(property).trim();
-}
-
 /** Return the colour of a line or a strip in the present theme. The colours for paper are too dark for a dark page. */
 function chooseColour(line) {
   if (line.colour in THEME_COLOURS) return readStyle(THEME_COLOURS[line.colour]);
   const scheme = readStyle("color-scheme");
   const isDark = scheme === "dark" || (scheme === "light dark" && DARK_PREFERENCE.matches);
   return isDark ? `oklch(from ${line.colour} max(l, 0.68) c h)` : line.colour;
-}
-
-function fade(colour, percent) {
-  return `color-mix(in srgb, ${colour} ${percent}%, transparent)`;
 }
 
 function measureStroke(line) {
@@ -80,21 +69,15 @@ function measureStroke(line) {
 
 /** Return a sample of a line, followed by a label. */
 function createEntry(line, label) {
-  const { width, dash } = measureStroke(line);
-  const key = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-  const path = document.createElementNS(key.namespaceURI, "path");
-  key.setAttribute("class", "tp-key");
-  path.setAttribute("d", line.hasStroke ? "M0 4H20" : "M9 4a1 1 0 1 0 2 0a1 1 0 1 0-2 0");
-  path.style.stroke = chooseColour(line);
-  path.style.strokeWidth = width + 0.4;
-  path.style.strokeDasharray = dash.join(" ");
+  const key = createLineKey({ colour: chooseColour(line), ...measureStroke(line) });
+  const path = key.firstChild;
+  if (!line.hasStroke) path.setAttribute("d", "M9 4a1 1 0 1 0 2 0a1 1 0 1 0-2 0");
   if (line.dotMarker) {
     path.setAttribute("d", DOT_PATHS[line.dotMarker]);
     path.setAttribute("transform", "translate(10 4)");
     path.style.strokeWidth = 1.3;
     path.style.fill = line.dotMarker === "." ? chooseColour(line) : "none";
   }
-  key.append(path);
   return create("span", "tp-entry", key, label);
 }
 
@@ -124,57 +107,14 @@ function formatTick(number, panel) {
   return number.toLocaleString("en-US", { notation, maximumSignificantDigits: 4 }).replace("K", "k");
 }
 
-/** Format a time in the figure's unit, with the decimals that tell one pixel from the next. */
-function formatTime(time, figure) {
+/** Format a time in the figure's unit, with the decimals that tell one pixel from the next, or a shorter `step`. */
+function formatTime(time, figure, step = Infinity) {
   const { factor, unit } = figure.timeScale;
-  const decimals = Math.max(2, Math.ceil(-Math.log10(roundDuration(1, figure) / factor) - 1e-9));
+  const decimals = Math.max(2, Math.ceil(-Math.log10(Math.min(step, roundDuration(1, figure)) / factor) - 1e-9));
   return `${(time / factor).toLocaleString("en-US", { maximumFractionDigits: decimals })} ${unit}`;
 }
 
 // Axes
-
-function listMultiples(low, high, step) {
-  const multiples = [];
-  for (let count = Math.ceil(low / step - 1e-9); count <= high / step + 1e-9; count++) multiples.push(count * step + 0);
-  return multiples;
-}
-
-/** Return the smallest of 1, 2, 5, 10, 20, ... (or their tenths, and so on) that is at least `least`. */
-function roundStep(least) {
-  const power = 10 ** Math.floor(Math.log10(least));
-  return power * [1, 2, 5, 10].find((multiple) => multiple * power >= least * (1 - 1e-9));
-}
-
-function listDecades(low, high, count) {
-  const stride = Math.max(1, Math.ceil(Math.log10(high / low) / count));
-  return listMultiples(Math.log10(low), Math.log10(high), stride).map((power) => 10 ** power);
-}
-
-/** Each kind of y axis: the height of a value on it, and up to about `count` ticks. Both are in the axis's unit. */
-const AXES = {
-  linear: {
-    place: (value) => value,
-    listTicks: (low, high, count) => listMultiples(low, high, roundStep((high - low) / count)),
-  },
-  log: {
-    place: (value) => Math.log10(Math.max(value, 1e-30)),
-    listTicks(low, high, count) {
-      const decades = listDecades(low, high, count);
-      const finer = listDecades(low / 10, high, Infinity).flatMap((decade) => [decade, 2 * decade, 5 * decade]);
-      const ticks = finer.filter((tick) => tick >= low && tick <= high);
-      if (decades.length >= 2 && ticks.length > count + 1) return decades;
-      return ticks.length >= 2 ? ticks : AXES.linear.listTicks(low, high, count);
-    },
-  },
-  symlog: {
-    place: (value) => (value <= 1 ? value : 1 + Math.log10(value)),
-    listTicks(low, high, count) {
-      const decades = listDecades(1, high, count - 1);
-      // Where decades are left out, 1 is too close to 0.
-      return [0, ...(decades[1] > 10 ? decades.slice(1) : decades)];
-    },
-  },
-};
 
 function placeValue(value, panel) {
   return value === null ? null : AXES[panel.axis].place(value / panel.scale.factor);
@@ -215,6 +155,14 @@ function isInRange(span, figure) {
 
 // Rows of faults and states
 
+/** Return the tooltip of a span: its name, its start and, unless it is an instant, its end. */
+function describeSpan(span, figure) {
+  if (span.end <= span.start) return `${span.label}: ${formatTime(span.start, figure)}`;
+  // A span may be far shorter than a pixel.
+  const [start, end] = [span.start, span.end].map((time) => formatTime(time, figure, (span.end - span.start) / 2));
+  return `${span.label}: ${start} to ${end}`;
+}
+
 function addBar(row, span, figure) {
   const width = getPlotWidth(figure);
   const end = span.kind === "line" ? span.start : span.end;
@@ -223,8 +171,8 @@ function addBar(row, span, figure) {
   const bar = create("div", `tp-bar tp-${span.kind}`);
   bar.style.left = `${left}px`;
   bar.style.width = `${right - left}px`;
-  if (span.colour) bar.style.background = chooseColour(span);
-  bar.title = `${span.label}: ${formatTime(span.start, figure)}`;
+  if (span.colour) bar.style.background = fade(chooseColour(span), span.kind === "shaded" ? 35 : 100);
+  bar.title = describeSpan(span, figure);
   row.append(bar);
   return { bar, left, right };
 }
@@ -255,6 +203,7 @@ function drawNamedSpans(figure) {
   for (const span of spans) {
     const { bar, left, right } = addBar(figure.rows, span, figure);
     const name = addName(figure.rows, span, figure);
+    name.title = bar.title; // The name may cover the bar.
     const needed = name.offsetWidth + 2 * NAME_GAP_PX;
     // Inside the bar, after it, from its start on, or before it; or else at the right edge.
     let nameLeft = Math.max(0, width - needed);
@@ -316,25 +265,13 @@ function isDimmed(line, panel, figure) {
 
 /** Paint the shaded spans and the lines of instants behind a panel's curves. */
 function paintSpans(chart, figure) {
-  const { ctx, bbox } = chart;
-  const place = (time) => bbox.left + Math.min(Math.max(0, placeTime(time, figure) * uPlot.pxRatio), bbox.width);
-  const spans = figure.spans.filter((span) => isInRange(span, figure));
-  const fills = { "warm-up": fade(readStyle("--soft"), 10), shaded: fade(readStyle("--window"), 80) };
-  ctx.save();
-  for (const [kind, fill] of Object.entries(fills)) {
-    // One path, so that spans that overlap are not darker.
-    ctx.beginPath();
-    for (const span of spans.filter((span) => span.kind === kind)) {
-      ctx.rect(place(span.start), bbox.top, Math.max(1, place(span.end) - place(span.start)), bbox.height);
-    }
-    ctx.fillStyle = fill;
-    ctx.fill();
+  const list = (kind) => figure.spans.filter((span) => span.kind === kind);
+  fillSpans(chart, list("warm-up").map((span) => [span.start, span.end]), fade(readStyle("--soft"), 10));
+  for (const [colour, spans] of Map.groupBy(list("shaded"), (span) => span.colour)) {
+    const fill = colour ? fade(chooseColour({ colour }), 17) : fade(readStyle("--window"), 80);
+    fillSpans(chart, spans.map((span) => [span.start, span.end]), fill);
   }
-  ctx.fillStyle = fade(readStyle("--ink"), 55);
-  for (const span of spans.filter((span) => span.kind === "line")) {
-    ctx.fillRect(Math.round(place(span.start)), bbox.top, uPlot.pxRatio, bbox.height);
-  }
-  ctx.restore();
+  fillSpans(chart, list("line").map((span) => [span.start, span.start]), fade(readStyle("--ink"), 55));
 }
 
 /** Paint a mark for each event of a line of dots. On a logarithmic axis, a value of 0 is on the lower edge. */
@@ -394,53 +331,25 @@ function paintMarkers(chart, panel, figure) {
   ctx.restore();
 }
 
-/** Return the table of uPlot for one column of a line. A step has a point at each of its ends. */
-function tabulate(line, column, panel) {
-  const times = [];
-  const heights = [];
-  const add = (time, value) => {
-    // uPlot.join keeps one value for each time, and a jump has two.
-    times.push(Math.max(time, (times.at(-1) ?? -Infinity) + 1e-7));
-    heights.push(placeValue(value, panel));
-  };
-  column.forEach((value, index) => {
-    if (line.steps && index > 0) add(line.times[index], column[index - 1]);
-    add(line.times[index], value);
-  });
-  return [times, heights];
-}
-
-/** Return the data, the series and the bands of uPlot for a panel. A baseline is drawn behind the other lines. */
-function listSeries(panel, figure) {
-  const tables = [];
-  const series = [{}];
-  const bands = [];
+/** Return the curves of a panel's chart. A baseline is drawn behind the other lines. */
+function listCurves(panel, figure) {
   const bandPercent = panel.lines.length > 2 ? 10 : 18;
   const baselines = panel.lines.filter((line) => line.colour === BASELINE_GREY);
-  for (const line of new Set([...baselines, ...panel.lines])) {
-    if (line.dotMarker) continue;
+  const lines = [...new Set([...baselines, ...panel.lines])].filter((line) => !line.dotMarker);
+  const scale = (column) => column?.map((value) => (value === null ? null : value / panel.scale.factor));
+  return lines.map((line) => {
     const colour = chooseColour(line);
-    const { width, dash } = measureStroke(line);
-    const add = (column, style) => {
-      tables.push(tabulate(line, column, panel));
-      return series.push({ points: { show: false }, ...style }) - 1;
+    return {
+      times: line.times,
+      values: scale(line.values),
+      low: scale(line.low),
+      high: scale(line.high),
+      steps: line.steps,
+      colour: () => (line.hasStroke ? fade(colour, isDimmed(line, panel, figure) ? 15 : 100) : "transparent"),
+      bandColour: () => fade(colour, isDimmed(line, panel, figure) ? 0 : bandPercent),
+      ...measureStroke(line),
     };
-    if (line.low && line.high) {
-      const edges = [line.high, line.low].map((column) => add(column, { stroke: "transparent" }));
-      bands.push({ series: edges, fill: () => fade(colour, isDimmed(line, panel, figure) ? 0 : bandPercent) });
-    }
-    add(line.values, {
-      stroke: () => (line.hasStroke ? fade(colour, isDimmed(line, panel, figure) ? 15 : 100) : "transparent"),
-      width,
-      dash: dash.map((length) => length * uPlot.pxRatio),
-    });
-  }
-  if (!tables.length) {
-    // uPlot draws no axes without a series.
-    tables.push([[figure.start, figure.end], [0, 0]]);
-    series.push({ points: { show: false }, stroke: "transparent" });
-  }
-  return { data: uPlot.join(tables, tables.map(() => [0, NULL_EXPAND])), series, bands };
+  });
 }
 
 function weighPanel(panel) {
@@ -458,55 +367,32 @@ function choosePlotHeight(panel, figure) {
 function createChart(panel, figure, parent) {
   const isLast = panel === figure.panels.at(-1);
   const plotHeight = choosePlotHeight(panel, figure);
-  const axis = AXES[panel.axis];
   const [lowest, high] = panel.limits.map((limit) => limit / panel.scale.factor);
   const values = panel.lines.flatMap((line) => line.values).filter((value) => value !== null);
   const low = panel.axis === "log" || values.some((value) => value < 0) ? lowest : 0;
-  const isCount = !panel.scale.unit && values.every(Number.isInteger);
-  const tickCount = Math.min(6, Math.max(4, Math.floor(plotHeight / 22)));
-  const ticks = axis.listTicks(low, high, tickCount).filter((tick) => !isCount || Number.isInteger(tick));
-  const { data, series, bands } = listSeries(panel, figure);
-  const axisStyle = {
-    font: `11px ${readStyle("font-family")}`,
-    stroke: readStyle("--soft"),
-    ticks: { show: false },
-    grid: { stroke: fade(readStyle("--soft"), 14), width: 1 },
-  };
-  const options = {
+  return createTimeChart(parent, {
     width: figure.width,
     height: PADDING_PX + plotHeight + (isLast ? TIME_AXIS_PX : PADDING_PX),
     padding: [PADDING_PX, EDGE_PX, 0, 0],
-    legend: { show: false },
-    cursor: { x: false, y: false, points: { show: false }, drag: { setScale: false }, bind: { dblclick: () => null } },
-    scales: {
-      x: { time: false, range: () => getRange(figure) },
-      y: { range: () => [axis.place(low), axis.place(high)] },
+    curves: listCurves(panel, figure),
+    timeAxis: {
+      size: isLast ? TIME_AXIS_PX : PADDING_PX,
+      getRange: () => getRange(figure),
+      getStep: () => roundDuration(zoom ? 80 : 54, figure),
+      formatTick: (time) => (isLast ? labelTime(time, figure) : ""),
     },
-    axes: [
-      {
-        ...axisStyle,
-        size: isLast ? TIME_AXIS_PX : PADDING_PX,
-        gap: 7,
-        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 54, figure)),
-        values: (_, times) => times.map((time) => (isLast ? labelTime(time, figure) : "")),
-      },
-      {
-        ...axisStyle,
-        size: AXIS_PX,
-        gap: 6,
-        splits: () => ticks.map(axis.place),
-        values: () => ticks.map((tick) => formatTick(tick, panel)),
-      },
-    ],
-    series,
-    bands,
-    hooks: {
-      drawAxes: [(chart) => paintSpans(chart, figure)],
-      draw: [(chart) => paintMarkers(chart, panel, figure)],
-      setSelect: [zoomToSelection],
+    valueAxis: {
+      size: AXIS_PX,
+      kind: panel.axis,
+      getLimits: () => [low, high],
+      tickCount: Math.min(6, Math.max(4, Math.floor(plotHeight / 22))),
+      isCount: !panel.scale.unit && values.every(Number.isInteger),
+      formatTick: (tick) => formatTick(tick, panel),
     },
-  };
-  return new uPlot(options, data, parent);
+    paintBehind: (chart) => paintSpans(chart, figure),
+    paintOver: (chart) => paintMarkers(chart, panel, figure),
+    onZoom: setZoom,
+  });
 }
 
 function listLabels(panel) {
@@ -582,13 +468,6 @@ function setZoom(range) {
   }
 }
 
-function zoomToSelection(chart) {
-  const { left, width } = chart.select;
-  const range = [chart.posToVal(left, "x"), chart.posToVal(left + width, "x")];
-  chart.setSelect({ left: 0, width: 0 }, false);
-  if (width >= MIN_DRAG_PX && range[1] - range[0] >= MIN_ZOOM_S) setZoom(range);
-}
-
 // Hover
 
 /** Return the index of the highest dot near a time, or -1. */
@@ -615,7 +494,7 @@ function findPoint(line, time, figure) {
 }
 
 function createCursor(time, figure) {
-  const cursor = create("div", "tp-cursor");
+  const cursor = create("div", "chart-cursor");
   cursor.style.left = `${placeTime(time, figure)}px`;
   return cursor;
 }
@@ -688,7 +567,7 @@ function moveTooltip(event, figure) {
 
 /** Return the time of the point nearest to the pointer, or a round time if the panel has steps or no point there. */
 function findPointedTime(event, panel, figure) {
-  const pointed = panel.chart.posToVal(event.clientX - panel.chart.over.getBoundingClientRect().left, "x");
+  const pointed = readPointedTime(panel.chart, event);
   const [start, end] = getRange(figure);
   const nearest = panel.lines.map((line) => line.times[findPoint(line, pointed, figure)]);
   const times = nearest.filter((time) => time >= start && time <= end);
