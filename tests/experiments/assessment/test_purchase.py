@@ -218,7 +218,7 @@ def test_listed_fills_give_todays_data_to_another_code(tmp_path):
     assert [variant.scenario.pangu.dataset.bytes / TB for variant in study.variants.values()] == pytest.approx(
         [11.867] * 2, rel=1e-3
     )
-    assert not [warning for warning in study.diagnostics if "fill" in warning.message]
+    assert not [warning for warning in study.diagnostics if "column" in warning.message]
 
 
 @pytest.mark.slow
