@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import Columns, count_rows, is_among, peek, select, split_into_blocks
-from feitian_sim.kernel.measures.intervals import measure_longest_pause
+from feitian_sim.kernel.measures.intervals import Pause, find_longest_pause, merge_intervals
 from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, select_rows
 from feitian_sim.kernel.measures.request_latency import collect_in_flight_drops, read_load_names
 from feitian_sim.kernel.measures.shortfall import mark_shortened
@@ -25,7 +25,7 @@ _OVERDUE_FACTOR = 10
 #: Entries of ``run.unfinished`` that are not requests: the pause of a client, and a lock that is held.
 NOT_REQUESTS = ("", "hold")
 #: The operation of a request whose fact names none.
-_ANY_OP = "request"
+ANY_OP = "request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -308,16 +308,41 @@ class LoadRequests:
         return max(0.0, 1 - down_s / total_s)
 
     def measure_longest_pause_s(self) -> float:
-        """Return the longest time that a workload had requests outstanding without receiving any answer."""
-        return max(
-            (pause_s for pause_s in map(self._pause_s, self._mask_each_load()) if pause_s is not None), default=0.0
-        )
+        """Return the longest time that a workload had requests of one operation outstanding, and none was answered."""
+        pauses_s = (pause.length_s for load in self._mask_each_load() for pause in self.find_pauses(load).values())
+        return max(pauses_s, default=0.0)
 
-    def _pause_s(self, load: Column) -> float | None:
-        served_s, end_s = self.end_s[load & self.answered], self.end_s[load]
-        served_s.sort()
-        end_s[self.in_flight[load]] = np.inf
-        return measure_longest_pause(served_s, _apply_mask(self.start_s, load), end_s, self.failed[load], self.tables)
+    def find_pauses(self, load: Column) -> dict[str, Pause]:
+        """Return the longest time without an answer for each operation of the workload with the mask ``load``.
+
+        Arrivals that were dropped have no operation. Each operation gets its share of them, spread evenly over time.
+        """
+        ops = self.op
+        is_dropped = load & (ops == "") & self.failed
+        dropped = np.flatnonzero(is_dropped)
+        issued = load & ~is_dropped
+        pauses = {}
+        for op in sorted(set(_apply_mask(ops, issued))) or [""]:
+            chosen = issued & (ops == op)
+            share = self.count(chosen) / self.count(issued) if issued.any() else 1.0
+            chosen[dropped[np.diff(np.floor(share * np.arange(len(dropped) + 1))) > 0]] = True
+            if (pause := self._find_pause(chosen)) is not None:
+                pauses[str(op)] = pause
+        return pauses
+
+    def _find_pause(self, chosen: Column) -> Pause | None:
+        answered = chosen & self.answered
+        served_s, start_s, end_s = self.end_s[answered], _apply_mask(self.start_s, chosen), self.end_s[chosen]
+        end_s[self.in_flight[chosen]] = np.inf
+        if not isinstance(self.spread_s, np.ndarray):
+            served_s.sort()
+            return find_longest_pause(served_s, start_s, end_s, self.failed[chosen], self.tables)
+        # A histogram with an answer counts as served throughout its interval.
+        spread_s = self.spread_s[answered]
+        intervals = set(zip((served_s - spread_s).tolist(), (served_s + spread_s).tolist(), strict=True))
+        from_s, until_s = np.array(merge_intervals(intervals), dtype=np.float64).reshape(-1, 2).T
+        start_s = start_s - self.spread_s[chosen]
+        return find_longest_pause(from_s, start_s, end_s, self.failed[chosen], self.tables, until_s)
 
     def _mask_each_load(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
@@ -325,14 +350,14 @@ class LoadRequests:
 
 def _read_ops(ended: Mapping[str, Column]) -> Column:
     """Return the operation of each request that ended."""
-    return peek(ended, "op") if "op" in ended else np.full(count_rows(ended), _ANY_OP, dtype=object)
+    return peek(ended, "op") if "op" in ended else np.full(count_rows(ended), ANY_OP, dtype=object)
 
 
 def _read_open_ops(tables: Tables, unfinished: Mapping[str, Column]) -> Column:
     """Return the operation of each open request, under the name that it would have had after its end."""
     kinds = unfinished["ends_as"]
     without_op = [kind for kind in dict.fromkeys(kinds) if tables.columns(kind) and "op" not in tables.columns(kind)]
-    return np.repeat(np.where(is_among(kinds, without_op), _ANY_OP, unfinished["what"]), unfinished["count"])
+    return np.repeat(np.where(is_among(kinds, without_op), ANY_OP, unfinished["what"]), unfinished["count"])
 
 
 def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column) -> Column:

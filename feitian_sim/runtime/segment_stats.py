@@ -83,7 +83,7 @@ def measure(
     requests = requests.count_rejections_as_failures()
     counts = _count_by_segment(requests, segments)
     edges_s = [*(segment.start_s for segment in segments), segments[-1].end_s]
-    active_s = np.diff(np.clip(edges_s, *_find_active_s(requests)))
+    active_s = np.diff(np.clip(edges_s, *find_active_s(requests)))
     load = str(requests.load[0])
     results: list[WindowStats | None] = []
     for group in groups:
@@ -143,7 +143,7 @@ def _count_by_segment(requests: LoadRequests, segments: Sequence[Segment]) -> _S
     return _SegmentCounts(arrivals=arrivals[1:], answers=answers[1:], rows=rows, bounds=bounds)
 
 
-def _find_active_s(requests: LoadRequests) -> tuple[float, float]:
+def find_active_s(requests: LoadRequests) -> tuple[float, float]:
     """Return when a load's first request started, and when its last one ended; infinity if it did not complete."""
     load = str(requests.load[0])
     is_complete = requests.tables.count("run.load_complete", load=load) > 0

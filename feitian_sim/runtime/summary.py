@@ -8,6 +8,9 @@ from dataclasses import dataclass
 #: A fault was injected if this value is above zero.
 FAULTS_INJECTED = "faults.injected_count"
 
+PAUSE_LABEL = "Longest time without a success"
+PAUSE_NOTE = "Time without a success: a workload sent requests of one operation, and none succeeded."
+
 
 @dataclass(frozen=True, slots=True)
 class SummaryRow:
@@ -40,9 +43,8 @@ def show_after_faults(metric: str, label: str, *, note: str = "") -> SummaryRow:
 
 
 def show_time_without_success(metric: str) -> SummaryRow:
-    """Return the row of the longest time in which a workload sent requests and none succeeded, after a fault."""
-    note = "Time without a success: a workload sent requests, and none succeeded."
-    return show_after_faults(metric, "Longest time without a success", note=note)
+    """Return the row of the longest time in which no request of an operation succeeded, after a fault."""
+    return show_after_faults(metric, PAUSE_LABEL, note=PAUSE_NOTE)
 
 
 def show_loss(metric: str, label: str) -> SummaryRow:

@@ -80,7 +80,7 @@ def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
 @pytest.mark.slow
 def test_the_csv_holds_what_the_figure_shows(drawings: dict[str, Drawing]) -> None:
     drawing = drawings["recovery"]
-    shown = [(row["x"], row["y"]) for row in rows(drawing) if row["series"] == "repair"]
+    shown = [(row["x"], row["y"]) for row in rows(drawing) if row["panel"] == row["series"] == "repair"]
     (line,) = (line for axes in drawing.axes for line in axes.lines if line.get_label() == "repair")
     assert [float(x) / 60 for x, _ in shown] == pytest.approx(list(line.get_xdata()))
     assert [float(y) / 1e6 for _, y in shown] == pytest.approx(list(line.get_ydata()))
@@ -95,7 +95,7 @@ def test_the_csv_is_in_base_units(drawings: dict[str, Drawing]) -> None:
 def test_triggers_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
     for name in ("recovery", "throughput", "latency", "redundancy", "repair", "traffic"):
         marks = [row["series"] for row in rows(drawings[name]) if row["panel"] == "marks"]
-        assert marks == ["warm-up (not measured)", "r3 power loss"]
+        assert marks == ["warm-up (not measured)", "r3 power loss", "repair"]
 
 
 def test_axes_have_units(drawings: dict[str, Drawing]) -> None:

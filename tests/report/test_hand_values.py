@@ -111,7 +111,10 @@ def test_recovery_shows_the_repair_traffic_and_what_the_workload_got(recovery: D
 
 def test_throughput_counts_the_requests_when_they_end(overload: Any) -> None:
     answers = read_curve(overload.plot("throughput"), "users", "run", ("s", "1/s"))
-    assert sample_steps(answers, 2, 20, 40, 46, 50) == pytest.approx([50, 50, 50, 50, 0], rel=0.001)
+    assert sample_steps(answers, 2, 20, 40) == pytest.approx([50, 50, 50], rel=0.001)
+    # The curve ends with the last answer, which its last bin includes. That request starts at 24 s, and takes as long.
+    assert sample_steps(answers, 46) == pytest.approx([50], rel=0.02)
+    assert answers[0][-1] == pytest.approx(48, abs=0.1)
 
 
 @pytest.mark.parametrize("percent", [50, 99])

@@ -17,7 +17,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Durations
 from feitian_sim.report.data.curves import Quantiles
 from feitian_sim.report.data.series import Series, average_steps
-from feitian_sim.report.figures.drawing.style import FAULT_FILL, POLICY_STYLES, VARIANTS
+from feitian_sim.report.figures.drawing.style import FAULT_SHADES, POLICY_STYLES, SHADE_ALPHA, VARIANTS
 from feitian_sim.report.figures.study import overlays
 from feitian_sim.report.figures.study.comparison import Compared, list_metric_pairs
 
@@ -203,14 +203,15 @@ def test_many_quantiles_equal_single_ones(count: int, tolerance: float):
 
 
 def test_lines_differ_without_colour_and_stand_out_from_shading():
-    def measure_luminance(colour: str) -> float:
+    def measure_luminance(colour) -> float:
         """By WCAG 2.2, with its offset for contrast ratios."""
         rgb = np.array(to_rgb(colour))
         return 0.05 + np.where(rgb < 0.04045, rgb / 12.92, ((rgb + 0.055) / 1.055) ** 2.4) @ [0.2126, 0.7152, 0.0722]
 
     assert len({line.marker for line in VARIANTS}) == len({(line.dash, line.width) for line in VARIANTS}) == len(VARIANTS)
     lightest = max(measure_luminance(line.colour) for line in (*VARIANTS, *POLICY_STYLES.values()))
-    assert measure_luminance(FAULT_FILL) / lightest >= 3
+    for shade in FAULT_SHADES:
+        assert measure_luminance(tuple(1 - SHADE_ALPHA * (1 - np.array(to_rgb(shade))))) / lightest >= 3
 
 
 def test_metrics_are_paired_in_the_order_of_the_table_if_they_differ(tmp_path: Path):

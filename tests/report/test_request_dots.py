@@ -103,8 +103,10 @@ def test_the_console_shows_the_curves_of_the_figures(failover):
     plots = {plot.title: plot for plot in build_curves(StoredRun(failover.directory))}
     for title, figure, series in (("p50 latency", "latency", "p50"), ("Requests served", "throughput", "run")):
         steps = _read_series(failover.plot(figure), "checkout", series).iloc[:-1]
-        assert plots[title].times_s.tolist() == steps.x.tolist()
-        assert plots[title].values["checkout"] == pytest.approx(steps.y.to_numpy(), nan_ok=True)
+        is_shown = plots[title].times_s >= steps.x.min()
+        assert np.isnan(plots[title].values["checkout"][~is_shown]).all(), "the start-up is a gap"
+        assert plots[title].times_s[is_shown].tolist() == steps.x.tolist()
+        assert plots[title].values["checkout"][is_shown] == pytest.approx(steps.y.to_numpy(), nan_ok=True)
 
 
 @pytest.mark.slow

@@ -17,6 +17,7 @@ from feitian_sim.experiments.answer.loads import LoadResult, list_called_systems
 from feitian_sim.experiments.answer.notes import list_load_values
 from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
+from feitian_sim.experiments.answer.stalls import Stall, list_stalls
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
 from feitian_sim.experiments.results.confinement import join_child
@@ -49,6 +50,8 @@ class Answer:
     loads: tuple[LoadResult, ...] = ()
     #: The rows of the Summary, in order. The metrics of the results have their values.
     summary: tuple[SummaryValue, ...] = ()
+    #: The rows that end the Summary.
+    stalls: tuple[Stall, ...] = ()
     #: The names of the systems that the workloads call, in the order of the workloads.
     called_systems: tuple[str, ...] = ()
     #: The size of the cluster, such as ``5 racks x 4 machines``.
@@ -139,6 +142,7 @@ def answer_of(
         timeline=timeline,
         loads=loads,
         summary=tuple(entry for entry in summary if not find_shortfall(shortfalls, entry.name)),
+        stalls=list_stalls(loads, tables, find_requests, has_triggers=bool(timeline.triggers)),
         called_systems=list_called_systems(scenario, tables),
         cluster=describe_cluster(scenario.cluster),
         storage=describe_storage(scenario),

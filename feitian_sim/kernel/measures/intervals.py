@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from typing import NamedTuple
 
 import numpy as np
 
@@ -32,18 +33,40 @@ def measure_lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
     return Durations((end_s - start_s)[has_ended], tables.duration_s - start_s[~has_ended])
 
 
+class Pause(NamedTuple):
+    """A time in which no request was served. Its length is an ``AtLeast`` if none was served afterwards."""
+
+    length_s: float
+    end_s: float
+
+
 def measure_longest_pause(
     served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables
 ) -> float | None:
+    """Return the length of :func:`find_longest_pause`."""
+    pause = find_longest_pause(served_s, start_s, end_s, has_failed, tables)
+    return None if pause is None else pause.length_s
+
+
+def find_longest_pause(
+    served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables, until_s: Column | None = None
+) -> Pause | None:
     """Return the longest outage after the warm-up, during which clients needed a service but none was served.
 
     ``served_s``: the times at which requests were served, in ascending order. The other columns describe the requests;
     ``end_s`` is infinity for those in flight at the end of the run. An outage starts with the first request that waits or
     fails. The result is a lower bound if the service had not recovered by the end, and None if there was no request.
+
+    Start-up is no outage: it lasts until the first request is served, or until an earlier fault. If requests were served
+    throughout disjoint intervals, ``served_s`` has their starts and ``until_s`` their ends.
     """
     if not np.any(end_s >= tables.warmup_s):
         return None
-    served_s = served_s[np.searchsorted(served_s, tables.warmup_s) :]
+    until_s = served_s if until_s is None else until_s
+    started_up_s = np.min(tables.read_column("faults.started", "time_s"), initial=served_s[0]) if len(served_s) else 0.0
+    measured_from_s = max(tables.warmup_s, float(started_up_s))
+    first = np.searchsorted(until_s, measured_from_s)
+    served_s, until_s = served_s[first:], until_s[first:]
     last_s = min(tables.duration_s, np.max(end_s, where=has_failed | np.isinf(end_s), initial=0.0))
     first_start, first_failed_start = _FirstStart(start_s, end_s), _FirstStart(start_s[has_failed], end_s[has_failed])
 
@@ -53,13 +76,15 @@ def measure_longest_pause(
         lengths_s: Column = np.where(np.isinf(to_s), last_s, to_s) - np.maximum(from_s, first_s)
         return lengths_s
 
-    closed_s, previous_s = 0.0, np.array([tables.warmup_s])
+    closed, previous_s = Pause(0.0, measured_from_s), np.array([measured_from_s])
     for block in split_into_blocks(len(served_s)):
-        to_s = served_s[block]
-        closed_s = max(closed_s, float(np.max(compute_pauses_s(np.append(previous_s, to_s[:-1]), to_s))))
-        previous_s = to_s[-1:]
+        from_s = np.append(previous_s, until_s[block][:-1])
+        pauses_s = compute_pauses_s(from_s, served_s[block])
+        longest = np.argmax(pauses_s)
+        closed = max(closed, Pause(float(pauses_s[longest]), float(served_s[block][longest])))
+        previous_s = until_s[block][-1:]
     open_s = float(compute_pauses_s(previous_s, np.array([math.inf]))[0])
-    return AtLeast(open_s) if open_s > closed_s else closed_s
+    return Pause(AtLeast(open_s), float(last_s)) if open_s > closed.length_s else closed
 
 
 class _FirstStart:

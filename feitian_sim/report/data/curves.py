@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -28,14 +28,16 @@ from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfall
 from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, fit_windows_to_copies, measure_operation_rate
 from feitian_sim.report.data.latencies import Dots, place_dots, place_value_dots, trace_percentiles
 from feitian_sim.report.data.machine_views import STATES, Changes, trace_states
-from feitian_sim.report.data.redundancy_levels import trace_redundancy
+from feitian_sim.report.data.redundancy_levels import THINNED, trace_redundancy
 from feitian_sim.report.data.series import (
+    Activity,
     Floats,
     Series,
     add_sampling_error,
     compute_edges,
     compute_window_maxima,
     compute_window_peaks,
+    confine_rates,
     count_per_window,
     divide_evenly,
     find_cuts_s,
@@ -45,6 +47,7 @@ from feitian_sim.report.data.series import (
 )
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, round_window_s
+from feitian_sim.runtime.segment_stats import find_active_s
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
@@ -107,6 +110,8 @@ class RunCurves:
     dots: dict[str, dict[RequestOutcome, Dots]] = field(default_factory=dict)
     #: By load: the end of its last request, whatever the outcome; the end of the run if a request was in flight then.
     active_until_s: dict[str, float] = field(default_factory=dict)
+    #: By load and by named operation.
+    activities: dict[str, Activity] = field(default_factory=dict)
     #: By load, after the warm-up.
     latencies: dict[str, Quantiles] = field(default_factory=dict)
     #: By load and percent: the steps of the latency over time.
@@ -147,10 +152,12 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
     for metric, fact in _DURATIONS.items():
         if run.count(fact) and (sample := measure_durations(metric, run)) is not None:
             curves.durations[metric] = Quantiles.of(sample)
-    levels = trace_redundancy(run).thin()
+    whole = trace_redundancy(run)
+    levels = whole.thin()
     if len(levels.times_s):
         steps_s = np.union1d(levels.times_s[levels.times_s < run.duration_s], [0.0, run.duration_s])
-        curves.missing["chunks"] = step_series(steps_s, [hold_latest(levels.times_s, levels.total, steps_s[:-1])])
+        missing = step_series(steps_s, [hold_latest(levels.times_s, levels.total, steps_s[:-1])])
+        curves.missing["chunks"] = replace(missing, selection=THINNED if len(levels.times_s) < len(whole.times_s) else "")
     usage = run.columns("fuxi.usage")
     windows = _divide_run(run, _RATE_WINDOWS)
     # By the totals: short jobs may fall between all samples.
@@ -268,6 +275,7 @@ def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests)
     curves.request_rates[load] = trace_rate(requests, outcomes.answered, rate_bins)
     if outcomes.failed.any():
         curves.failure_rates[load] = trace_rate(requests, outcomes.failed, rate_bins)
+    curves.activities[load] = find_activity(outcomes, curves.triggers)
     curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
     if has_operations or not has_ended:
         curves.byte_rates[load] = _trace_bytes(run, load, rate_bins, curves.triggers)
@@ -280,11 +288,25 @@ def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests)
 def _add_operation(curves: RunCurves, run: Tables, label: str, operations: LoadRequests) -> None:
     if len(operations.start_s) > 1 and not operations.in_flight.all():
         curves.operations.append(label)
+        own = find_activity(operations, curves.triggers)
+        workload = curves.activities.get(label.partition(": ")[0], own)
+        curves.activities[label] = replace(own, end_s=workload.end_s)
         rate_bins, percentile_bins = _fit_load_bins(operations, curves.triggers)
         curves.request_rates[label] = trace_rate(operations, operations.answered, rate_bins)
         if operations.failed.any():
             curves.failure_rates[label] = trace_rate(operations, operations.failed, rate_bins)
         _add_latencies(curves, run, label, operations, percentile_bins)
+
+
+def find_activity(requests: LoadRequests, triggers: Sequence[Trigger]) -> Activity:
+    """Return when the workload of these requests ran."""
+    start_s, end_s = find_active_s(requests)
+    start_s = max(start_s, 0.0)
+    first_trigger_s = min((trigger.start_s for trigger in triggers), default=np.inf)
+    answered = requests.answered
+    first_answer_s = float(np.min(requests.end_s - requests.spread_s, where=answered, initial=np.inf))
+    started_up_s = max(start_s, min(first_answer_s, first_trigger_s)) if answered.any() else start_s
+    return Activity(start_s=start_s, started_up_s=started_up_s, end_s=end_s, first_trigger_s=first_trigger_s)
 
 
 def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Series:
@@ -454,7 +476,7 @@ def _trace_requests(run: StoredRun) -> Iterator[Curves]:
     for load, requests in run.find_workloads(list_histogram_cuts_s(run.tables)):
         rate_bins, percentile_bins = _fit_load_bins(requests, triggers)
         outcomes = requests.count_rejections_as_failures()
-        served.update(_trace_answers(load, outcomes, rate_bins))
+        served.update(_trace_answers(load, outcomes, rate_bins, triggers))
         if outcomes.failed.any():
             failed[load] = trace_rate(outcomes, outcomes.failed, rate_bins)
         percentiles = trace_percentiles(requests, percentile_bins, triggers)
@@ -475,16 +497,21 @@ def _join_steps(title: str, unit: str, steps: Mapping[str, Series], *, is_log: b
     return Curves(title, unit, times_s, values, is_log)
 
 
-def _trace_answers(load: str, requests: LoadRequests, windows: Floats) -> Iterator[tuple[str, Series]]:
+def _trace_answers(
+    load: str, requests: LoadRequests, windows: Floats, triggers: Sequence[Trigger]
+) -> Iterator[tuple[str, Series]]:
     """Yield the labels and steps of a load's answers per second, and of their sampling error if there is one."""
     answered = requests.answered
     rate = trace_rate(requests, answered, windows)
     if requests.weight is not None and requests.simulated is not None:
         bins = {"time_s": requests.end_s, "weight": requests.weight, "simulated": requests.simulated}
         rate = add_sampling_error(rate, select(bins, answered), "weight")
+    rate = confine_rates(rate, find_activity(requests, triggers))
+    # Before and after the workload, the curves have a gap.
+    edges_s = np.union1d(windows[[0, -1]], rate.x)
     for label, values in ((load, rate.y), (f"{load}, 95 % low", rate.low), (f"{load}, 95 % high", rate.high)):
         if values is not None:
-            yield label, Series(windows, values)
+            yield label, Series(edges_s, hold_latest(rate.x, np.append(values[:-1], np.nan), edges_s, before=np.nan))
 
 
 def _count_in_flight(requests: LoadRequests, edges: Floats) -> Floats:

@@ -45,10 +45,15 @@ class Dots:
     #: The number of dots before thinning.
     count: int
 
+    @classmethod
+    def of(cls, x: Floats, y: Floats, count: int) -> Dots:
+        """Return the dots that remain of ``count``."""
+        selection = "" if len(x) == count else f"{len(x):,} of {count:,}, favouring outliers"
+        return cls(series=Series(x, y, selection=selection), count=count)
+
     def format_label(self, name: str) -> str:
         """Return the entry of the legend, which says if the dots were thinned out."""
-        drawn = len(self.series.x)
-        return name if drawn == self.count else f"{name} ({drawn:,} of {self.count:,}, favouring outliers)"
+        return f"{name} ({self.series.selection})" if self.series.selection else name
 
 
 def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[RequestOutcome, Dots]:
@@ -76,7 +81,7 @@ def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[Requ
             ]
             kept = locate(thin_out(np.concatenate(parts), count))
             order = np.argsort(kept.x, kind="stable")
-            dots[outcome] = Dots(series=Series(kept.x[order], kept.y[order]), count=count)
+            dots[outcome] = Dots.of(kept.x[order], kept.y[order], count)
     return dots
 
 
@@ -97,7 +102,7 @@ def place_value_dots(values: Series, duration_s: float) -> Dots:
     is_kept[_find_largest(moments, values.y)] = True
     is_kept[_find_largest(moments, -values.y)] = True
     is_kept[_find_largest(cells, -lots)] = True
-    return Dots(series=Series(values.x[is_kept], values.y[is_kept]), count=count)
+    return Dots.of(values.x[is_kept], values.y[is_kept], count)
 
 
 def _find_moments(times_s: Floats, duration_s: float) -> Column:

@@ -14,6 +14,7 @@ from feitian_sim.report.data.series import Floats, locate_windows
 
 #: A thinned curve has this many windows of equal width, divided further by as many of equal numbers of changes.
 _WINDOWS = 250
+THINNED = "some of the changes: the first, the last and the peaks of each short window"
 
 
 class RedundancyLevels(NamedTuple):

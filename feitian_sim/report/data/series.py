@@ -40,6 +40,8 @@ class Series:
     high: Floats | None = None
     #: A mask of the points or steps that rest on too few requests, or on failed or unanswered ones.
     is_bound: Column | None = None
+    #: If the points are only some of the data: which ones, for the CSV file.
+    selection: str = ""
 
     @property
     def largest(self) -> float:
@@ -53,6 +55,29 @@ class Series:
         """The x from which on the series is zero or has no value; its last x if it never is, and 0 if it always is."""
         active = np.flatnonzero(np.nan_to_num(self.y))
         return float(self.x[min(active[-1] + 1, len(self.x) - 1)]) if len(active) else 0.0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Activity:
+    """When a workload ran."""
+
+    #: The start of its first request.
+    start_s: float
+    #: Its first success, or its start if it had none, or the first trigger if that came earlier; not before its start.
+    started_up_s: float
+    #: The end of its last request if it has stopped on schedule; otherwise infinity.
+    end_s: float
+    first_trigger_s: float
+
+    @classmethod
+    def join(cls, activities: Sequence[Activity]) -> Activity:
+        """Return the time in which any of several workloads or runs was active."""
+        return cls(
+            start_s=min(own.start_s for own in activities),
+            started_up_s=min(own.started_up_s for own in activities),
+            end_s=max(own.end_s for own in activities),
+            first_trigger_s=min(own.first_trigger_s for own in activities),
+        )
 
 
 def compute_edges(duration_s: float, window_s: float) -> Floats:
@@ -231,7 +256,8 @@ def average_steps(runs: Sequence[Series]) -> Series:
     times_s = np.unique(np.concatenate([run.x for run in runs]))
     times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
     values = [hold_latest(run.x, run.y, times_s) for run in runs]
-    mean = compute_mean_over_runs(times_s, values)
+    selection = next((run.selection for run in runs if run.selection), "")
+    mean = replace(compute_mean_over_runs(times_s, values), selection=selection)
     bounds = [hold_latest(run.x, run.is_bound, times_s) for run in runs if run.is_bound is not None]
     if not bounds:
         return mean
@@ -255,6 +281,53 @@ def downsample_curve(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, 
     denser = len(x) - np.geomspace(len(x), 1, points // 2)
     kept = np.unique(np.round(np.concatenate([evenly, denser])).astype(np.int64))
     return x[kept], y[kept]
+
+
+def downsample_series(x: Floats, y: Floats) -> Series:
+    """Return the series of :func:`downsample_curve`, which says if it lacks points."""
+    kept_x, kept_y = downsample_curve(x, y)
+    return Series(kept_x, kept_y, selection=describe_downsampling(len(kept_x), len(x)))
+
+
+def describe_downsampling(kept_count: int, count: int) -> str:
+    """Return the ``selection`` of a downsampled distribution; empty if it has all its points."""
+    return "" if kept_count >= count else f"{kept_count:,} of {count:,} points of the curve, denser in its tail"
+
+
+def confine_rates(steps: Series, activity: Activity) -> Series:
+    """Return the steps of a rate only for the time in which its workload ran. The area below them stays the same.
+
+    The zeros of the start-up and those after a scheduled stop would look like outages.
+    """
+    edges_s = steps.x
+    moving = np.flatnonzero(np.nan_to_num(steps.y[:-1]))
+    start_s, end_s = activity.started_up_s, min(activity.end_s, edges_s[-1])
+    if len(moving):
+        # Long requests move bytes before their first answer.
+        start_s = start_s if start_s < edges_s[moving[0] + 1] else max(activity.start_s, edges_s[moving[0]])
+        end_s = end_s if end_s > edges_s[moving[-1]] else edges_s[moving[-1] + 1]
+    inner_s = edges_s[(edges_s > start_s) & (edges_s < end_s)]
+    if len(inner_s) < 3:
+        return steps
+    # A sliver of a bin would show mostly noise, so it joins its neighbour.
+    if (
+        inner_s[0] - start_s < (inner_s[1] - inner_s[0]) / 2
+        and start_s not in edges_s
+        and inner_s[0] < activity.first_trigger_s
+    ):
+        inner_s = inner_s[1:]
+    if end_s - inner_s[-1] < (inner_s[-1] - inner_s[-2]) / 2 and end_s not in edges_s:
+        inner_s = inner_s[:-1]
+    kept_s = np.concatenate([[start_s], inner_s, [end_s]])
+    firsts = np.append(0, np.searchsorted(edges_s, inner_s))
+
+    def confine(rates: Floats) -> Floats:
+        confined = np.add.reduceat(rates[:-1] * np.diff(edges_s), firsts) / np.diff(kept_s)
+        confined[1:-1] = rates[firsts[1:-1]]
+        return np.append(confined, confined[-1])
+
+    low, high = (None if band is None else confine(band) for band in (steps.low, steps.high))
+    return Series(kept_s, confine(steps.y), low, high)
 
 
 def compute_natural_key(name: str) -> tuple[str | int, ...]:

@@ -45,6 +45,12 @@ class NotRecorded(Exception):
     """The run did not record the facts for a view. The message says why, and how to record them."""
 
 
+def list_servers(run: Tables) -> list[str]:
+    """Return the names of a run's servers in natural order, including servers that join during the run."""
+    kinds = ("hardware.disk_use", "hardware.machine_switched_off")
+    return sorted({name for kind in kinds for name in run.read_column(kind, "machine").tolist()}, key=compute_natural_key)
+
+
 class StoredRun:
     """One finished run of a results folder. ``number`` is the run's index, counted over all variants.
 
@@ -129,8 +135,7 @@ class StoredRun:
     @cached_property
     def servers(self) -> list[str]:
         """The names of the servers in rack order, including servers that join during the run."""
-        kinds = ("hardware.disk_use", "hardware.machine_switched_off")
-        names = sorted({name for kind in kinds for (name,) in self.list_rows(kind, "machine")}, key=compute_natural_key)
+        names = list_servers(self.tables)
         zone_of = {rack: index for index, racks in enumerate(self.zones.values()) for rack in racks}
         return sorted(names, key=lambda name: zone_of.get(name.partition("/")[0], 0))
 

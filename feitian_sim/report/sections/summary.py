@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import describe_model, is_request_count
+from feitian_sim.experiments.answer.stalls import Stall
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Cell, Mark, Row, Table, Tile
@@ -14,8 +16,10 @@ from feitian_sim.report.sections.estimates import (
     add_coverage,
     format_count,
 )
+from feitian_sim.runtime.summary import PAUSE_LABEL, PAUSE_NOTE
 
 NOT_MEASURED = "nothing to measure"
+_MARGIN_LEGEND = "The batched model records requests in intervals of time, which limit the precision of that time."
 
 
 def describe_conditions(answer: Answer, *, seed: int, run_count: int) -> str:
@@ -35,7 +39,7 @@ def describe_conditions(answer: Answer, *, seed: int, run_count: int) -> str:
 def tabulate_summary(data: RunData) -> Table:
     """Return a row for each value of the summary: its system, its label, its value and, over runs, its interval.
 
-    Only the first row of a system names the system.
+    Only the first row of a system names the system. The stalls of the workloads follow.
     """
     quantities = {quantity.metric: quantity for quantity in data.quantities}
     has_intervals = any(quantity.runs > 1 for quantity in data.quantities)
@@ -50,7 +54,13 @@ def tabulate_summary(data: RunData) -> Table:
         cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
         rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))
         previous_group = entry.group
-    legend = list(dict.fromkeys(entry.note for entry in data.answer.summary if entry.note))
+    notes = [entry.note for entry in data.answer.summary if entry.note]
+    for group, stalls in _group_stalls(data).items():
+        for stall in stalls:
+            cells = [group if stall is stalls[0] else "", _label_stall(stall), _format_stall(stall)]
+            rows.append(Row([*cells, ""] if has_intervals else cells))
+            notes += [PAUSE_NOTE, _MARGIN_LEGEND] if stall.margin_s else [PAUSE_NOTE]
+    legend = list(dict.fromkeys(notes))
     if any(str(row.cells[2]).startswith((">", "≥")) for row in rows):
         legend.append("> marks a lower bound: what it measures had not ended when the run did.")
     if any(str(row.cells[2]).startswith(ESTIMATE_MARK) for row in rows):
@@ -68,7 +78,7 @@ def tabulate_summary(data: RunData) -> Table:
 
 
 def list_summary_tiles(data: RunData) -> list[Tile]:
-    """Return a tile for each row of the Summary. A value that has failed an expectation is marked."""
+    """Return a tile for each row of the Summary, but one for all stalls of a workload. A failed value is marked."""
     quantities = {quantity.metric: quantity for quantity in data.quantities}
     failed_metrics = {verdict.metric for verdict in data.expectations if verdict.runs_failed}
     tiles = []
@@ -84,7 +94,37 @@ def list_summary_tiles(data: RunData) -> list[Tile]:
             notes.append("not ended when the run did")
         cell = Cell(value, Mark.FAILING if entry.name in failed_metrics else None)
         tiles.append(Tile(group=entry.group, label=entry.label, value=cell, note="; ".join(notes)))
+    for group, stalls in _group_stalls(data).items():
+        longest, *others = sorted(stalls, key=lambda stall: -stall.length_s)
+        notes = ["no success followed"] if longest.is_open else []
+        notes += [f"{stall.operation or 'other requests'}: {_format_stall(stall)}" for stall in others]
+        cell = Cell(_format_stall(longest))
+        tiles.append(Tile(group=group, label=_label_stall(longest), value=cell, note="; ".join(notes)))
     return tiles
+
+
+def _group_stalls(data: RunData) -> dict[str, list[Stall]]:
+    """Return the stalls of the first run by the title of their workload."""
+    scope = " in run 0" if any(quantity.runs > 1 for quantity in data.quantities) else ""
+    groups: dict[str, list[Stall]] = {}
+    for stall in data.answer.stalls:
+        groups.setdefault(f"Workload {stall.workload}{scope}", []).append(stall)
+    return groups
+
+
+def _label_stall(stall: Stall) -> str:
+    return f"{PAUSE_LABEL}: {stall.operation}" if stall.operation else PAUSE_LABEL
+
+
+def _format_stall(stall: Stall) -> str:
+    if stall.is_open:
+        return format_seconds(AtLeast(stall.length_s))
+    if not stall.margin_s:
+        return format_seconds(stall.length_s)
+    longest = format_seconds(stall.length_s + stall.margin_s)
+    return (
+        f"under {longest}" if stall.length_s < stall.margin_s / 10 else f"{format_seconds(stall.length_s)} to {longest}"
+    )
 
 
 def format_value_and_interval(quantity: Quantity) -> tuple[str, str]:

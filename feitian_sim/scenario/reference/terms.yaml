@@ -147,8 +147,8 @@ Scenarios and results:
     see: [pangu.read_bytes_per_s, pangu.write_bytes_per_s]
   time without a success:
     meaning: >-
-      A time in which a workload sent requests, and none succeeded. One success ends it, even if other requests still
-      wait.
+      A time in which a workload sent requests of one operation, such as updates, and none succeeded. One success of that
+      operation ends it, even if other requests still wait. Start-up, until the first success or fault, is left out.
     synonyms: [stall]
     see: [oss.longest_pause_s, ots.longest_pause_s, ace.longest_pause_s]
   validation:

@@ -172,7 +172,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.longest_pause_s",
         "s",
         "Longest time after the warm-up in which users requested pages of an application and none was served (ace.page). "
-        "If none had been served since, it is a lower bound.",
+        "If none had been served since, it is a lower bound. Start-up, until the first page or fault, is left out.",
         _measure_longest_pause,
         label="longest time without a success in ACE",
         category="duration",

@@ -125,8 +125,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "odps.longest_pause_s",
         "s",
-        "Longest time after the warm-up from sending a statement until the next answer to any statement of its load "
-        "(odps.statement).",
+        "Longest time after the warm-up from sending a statement until the next answer to a statement of the same kind "
+        "in its load (odps.statement). Start-up, until the first answer or fault, is left out.",
         _measured(LoadRequests.measure_longest_pause_s),
         label="longest time without a success in ODPS",
         category="duration",

@@ -125,7 +125,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "oss.longest_pause_s",
         "s",
-        "Longest time after the warm-up from a request until the next answer to any request of its load (oss.operation).",
+        "Longest time after the warm-up from a request until the next answer to the same operation in its load "
+        "(oss.operation). Start-up, until the first answer or fault, is left out.",
         _measured(LoadRequests.measure_longest_pause_s),
         label="longest time without a success in OSS",
         category="duration",

@@ -14,6 +14,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from pathlib import Path
 from textwrap import fill
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Literal, cast
 
 import matplotlib
@@ -110,6 +111,8 @@ class Drawing(Figure):
 
     name = title = caption = ""
     rows: tuple[Row, ...] = ()
+    #: By panel and series, if its rows are only some of the data: which ones.
+    selections: Mapping[tuple[str, str], str] = MappingProxyType({})
     #: What the page draws in place of the image; None if the page shows the image.
     time_plot: TimePlot | None = None
     #: The start and the end of the axis of simulated time; None if the figure has no such axis.
@@ -160,10 +163,16 @@ class Drawing(Figure):
             self._images[image_format] = render_image(self, image_format)
         return self._images[image_format]
 
+    def _tabulate(self) -> tuple[tuple[str, ...], Sequence[tuple[Any, ...]]]:
+        """Return the header and the rows of the data. A figure that leaves out data has the column ``selection``."""
+        if not self.selections:
+            return CSV_HEADER, self.rows
+        return (*CSV_HEADER, "selection"), [(*row, self.selections.get(row[:2], "")) for row in self.rows]
+
     def format_csv(self) -> str:
         """The figure's data, one row per point."""
         text = io.StringIO()
-        write_rows(text, CSV_HEADER, self.rows)
+        write_rows(text, *self._tabulate())
         return text.getvalue()
 
     def data(self) -> pd.DataFrame:
@@ -171,7 +180,8 @@ class Drawing(Figure):
         import pandas as pd
 
         numbers = dict.fromkeys(("x", "y", "low", "high"), np.float64)
-        return pd.DataFrame(list(self.rows), columns=list(CSV_HEADER)).astype(numbers)
+        header, rows = self._tabulate()
+        return pd.DataFrame(list(rows), columns=list(header)).astype(numbers)
 
     def save(self, folder: str | Path, formats: Sequence[str] = FORMATS) -> list[Path]:
         """Write the picture in each format, and its data as CSV, into ``folder``; returns the paths."""
@@ -202,6 +212,8 @@ class Panel:
         self.lines: list[TimeLine] = []
         #: Minimum number of series for a legend: a single series is explained by the label of its axis.
         self.min_named = 2
+        #: If the panel shows only some of the data: which, for the CSV file. Set it before drawing.
+        self.selection = ""
         axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
         axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
 
@@ -478,6 +490,8 @@ class FigureBuilder:
         self.panels: list[Panel] = []
         #: What the series in the legend are values of.
         self.legend_title = ""
+        #: If the figure leaves out panels: which it has, for the CSV file. Set it before drawing.
+        self.selection = ""
         self.band_alpha = 0.18
         #: The height of the names and ticks above the top panel.
         self.marks_points = 0.0
@@ -485,6 +499,7 @@ class FigureBuilder:
         self.active_until_s = 0.0
         self._marks: dict[str, Artist] = {}
         self._rows: list[Row] = []
+        self._selections: dict[tuple[str, str], str] = {}
         #: Whether the page draws the figure from its record, and the marked intervals of that record.
         self.is_time_plot = False
         self.spans: list[Span] = []
@@ -540,6 +555,8 @@ class FigureBuilder:
         """Record the data of a series for the figure's CSV file."""
         if panel not in self.panels:
             return
+        if selection := "; ".join(filter(None, (self.selection, panel.selection, series.selection))):
+            self._selections[panel.name, label] = selection
         empty: list[float | None] = [None] * len(series.x)
         low = empty if series.low is None else series.low.tolist()
         high = empty if series.high is None else series.high.tolist()
@@ -571,6 +588,7 @@ class FigureBuilder:
         self.check_choice()
         drawing = self.figure
         drawing.name, drawing.title, drawing.caption, drawing.rows = name, title, caption, tuple(self._rows)
+        drawing.selections = self._selections
         with paper_style():
             for panel in self.panels:
                 if not any(curve.get_label() in self._marks for curve in panel.curves):

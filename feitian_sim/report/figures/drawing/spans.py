@@ -1,14 +1,15 @@
 """Chooses and draws the marked intervals of a time axis. The page draws the same spans from the figure's record.
 
-A fault is named above the top panel and shaded. A permanent fault is a named line, and its repair is shaded. Many faults
-are ticks. Names stand outside the panels, and no line runs through the strips, so no label crosses a line.
+A fault is named above the top panel and shaded, and a permanent one is a named line. Faults that overlap, and a repair,
+differ in colour. Many faults are ticks. Names stand outside the panels, and no line runs through the strips, so no label
+crosses a line.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import pairwise
 from typing import Any
@@ -19,6 +20,7 @@ from matplotlib.patches import Patch
 from matplotlib.text import Text
 from matplotlib.transforms import Bbox, ScaledTranslation, Transform, TransformedBbox
 
+from feitian_sim.experiments.answer.stalls import Stall
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
 from feitian_sim.kernel.measures.intervals import merge_intervals
@@ -28,12 +30,14 @@ from feitian_sim.report.figures.drawing.edits import TextWrapper, measure_lines,
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
     FAULT_EDGE,
-    FAULT_FILL,
+    FAULT_SHADES,
     GREEN,
     LABEL_POINTS,
     MARK_GREY,
     ORANGE,
     PURPLE,
+    REPAIR_SHADE,
+    SHADE_ALPHA,
     STATE_GREY,
     VERMILLION,
     WARMUP_FILL,
@@ -48,6 +52,7 @@ STRIP_ROW_IN = 0.165
 _VARIANT_ROWS = 0.5
 #: More faults than this are ticks.
 _MAX_NAMED = 10
+_MAX_STALL_STRIPS = 4
 #: Maximum number of kinds of faults with their own row of ticks.
 _NAMED_KINDS = 5
 _TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
@@ -63,7 +68,7 @@ _MARGINS_IN = 0.9
 
 
 def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: float, *, has_strips: bool) -> list[Span]:
-    """Return the spans of the faults and operations between two times, and of the repairs after permanent faults.
+    """Return the spans of the faults and operations between two times, and of the repairs.
 
     In a figure that has strips, these name the repairs.
     """
@@ -78,8 +83,9 @@ def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: flo
     for trigger in named:
         kind = SpanKind.LINE if _is_line(trigger) else SpanKind.SHADED
         own_end_s = duration_s if trigger.end_s is None else trigger.end_s
-        spans.append(Span(kind=kind, label=trigger.name, start_s=trigger.start_s, end_s=own_end_s))
-    losses_s = [trigger.start_s for trigger in named if trigger.effect is Effect.FAULT and _is_line(trigger)]
+        span = Span(kind=kind, label=trigger.name, start_s=trigger.start_s, end_s=own_end_s)
+        spans.append(span if kind is SpanKind.LINE else replace(span, colour=_choose_shade(span, spans)))
+    faults_s = [trigger.start_s for trigger in named if trigger.effect is Effect.FAULT]
     repairs = [
         Span(
             kind=SpanKind.SHADED,
@@ -87,11 +93,18 @@ def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: flo
             start_s=period.start_s,
             end_s=period.end_s or duration_s,
             is_named=not has_strips,
+            colour=REPAIR_SHADE,
         )
         for period in timeline.periods
-        if period.effect is Effect.REPAIR and period.start_s >= min(losses_s, default=np.inf)
+        if period.effect is Effect.REPAIR and period.start_s >= min(faults_s, default=np.inf)
     ]
     return spans + repairs if len(repairs) <= _MAX_NAMED else spans
+
+
+def _choose_shade(span: Span, earlier: Sequence[Span]) -> str:
+    """Return the first colour that the fewest spans have which overlap or touch this one."""
+    taken = Counter(other.colour for other in earlier if other.start_s <= span.end_s and other.end_s >= span.start_s)
+    return min(FAULT_SHADES, key=taken.__getitem__)
 
 
 def list_strips(timeline: Timeline, duration_s: float, first_systems: Sequence[str] = ()) -> list[Span]:
@@ -100,10 +113,26 @@ def list_strips(timeline: Timeline, duration_s: float, first_systems: Sequence[s
     return [_create_strip(f"{get_system_name(period.system)}: {period.state}", period, duration_s) for period in periods]
 
 
+def list_stall_strips(stalls: Sequence[Stall]) -> list[Span]:
+    """Return a strip for each notable stall; of many, for the longest. A curve of all operations may not show them."""
+    notable = sorted((stall for stall in stalls if stall.is_notable), key=lambda stall: -stall.length_s)
+    return [
+        Span(
+            kind=SpanKind.STRIP,
+            label=f"{stall.workload}: longest stall{' of ' * bool(stall.operation)}{stall.operation}",
+            start_s=stall.end_s - stall.length_s,
+            end_s=stall.end_s,
+            colour=VERMILLION,
+        )
+        for stall in notable[:_MAX_STALL_STRIPS]
+    ]
+
+
 def _create_strip(label: str, period: Period, duration_s: float) -> Span:
     """Return the strip of a period. If that has not ended, the strip ends with the run."""
     end_s = duration_s if period.end_s is None else period.end_s
-    return Span(kind=SpanKind.STRIP, label=label, start_s=period.start_s, end_s=end_s)
+    colour = REPAIR_SHADE if period.effect is Effect.REPAIR else ""
+    return Span(kind=SpanKind.STRIP, label=label, start_s=period.start_s, end_s=end_s, colour=colour)
 
 
 def measure_strips_in(strips: Sequence[Span]) -> float:
@@ -155,10 +184,12 @@ def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
 
     seconds_per_point = (end_s - start_s) / (72 * (builder.width_in - _MARGINS_IN))
     for span in select(SpanKind.WARMUP):
-        _shade(builder, span.start_s, span.end_s, WARMUP_FILL)
+        _shade(builder, span.start_s, span.end_s, WARMUP_FILL, 0.7)
         builder.mark(span.label, Patch(facecolor=WARMUP_FILL, linewidth=0))
-    for shaded_start_s, shaded_end_s in merge_intervals([(span.start_s, span.end_s) for span in select(SpanKind.SHADED)]):
-        _shade(builder, shaded_start_s, shaded_end_s, FAULT_FILL)
+    for colour in dict.fromkeys(span.colour for span in select(SpanKind.SHADED)):
+        own = [(span.start_s, span.end_s) for span in select(SpanKind.SHADED) if span.colour == colour]
+        for shaded_start_s, shaded_end_s in merge_intervals(own):
+            _shade(builder, shaded_start_s, shaded_end_s, colour or FAULT_SHADES[0], SHADE_ALPHA)
     marked = select(SpanKind.SHADED, SpanKind.LINE)
     for panel in builder.panels:
         if panel.name == STRIP_PANEL and select(SpanKind.STRIP):
@@ -167,7 +198,8 @@ def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
         for span in marked:
             # A shade that is too narrow to see is a line too.
             if span.kind is SpanKind.LINE or span.end_s - span.start_s < seconds_per_point:
-                panel.axes.axvline(span.start_s / panel.x_scale.factor, color=FAULT_EDGE, linewidth=0.7, zorder=2)
+                colour = span.colour or FAULT_EDGE
+                panel.axes.axvline(span.start_s / panel.x_scale.factor, color=colour, linewidth=0.7, zorder=2)
     for (label, ticks), colour in zip(_group(select(SpanKind.TICK)).items(), _TICK_COLOURS, strict=False):
         _draw_markers(builder, label, [tick.start_s for tick in ticks], "|", colour)
     _draw_names(builder, [span for span in marked if span.is_named])
@@ -200,11 +232,11 @@ def _get_range_s(panel: Panel) -> tuple[float, float]:
     return left * panel.x_scale.factor, right * panel.x_scale.factor
 
 
-def _shade(builder: FigureBuilder, start_s: float, end_s: float, colour: str) -> None:
-    """Shade a time window in all panels, translucently, so that a fault does not hide the warm-up."""
+def _shade(builder: FigureBuilder, start_s: float, end_s: float, colour: str, alpha: float) -> None:
+    """Shade a time window in all panels, translucently, so that no shade hides another."""
     for panel in builder.panels:
         factor = panel.x_scale.factor
-        panel.axes.axvspan(start_s / factor, end_s / factor, facecolor=colour, alpha=0.7, linewidth=0, zorder=0)
+        panel.axes.axvspan(start_s / factor, end_s / factor, facecolor=colour, alpha=alpha, linewidth=0, zorder=0)
 
 
 def _lift(panel: Panel, points: float, transform: Transform | None = None) -> Transform:
@@ -330,7 +362,9 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span]) -> None:
         style: dict[str, Any] = {"linewidth": 1.5, "solid_capstyle": "projecting"}
         if span.kind is SpanKind.LINE:
             style = {"marker": "v", "markersize": 3, "markeredgewidth": 0}
-        (mark,) = top.axes.plot([0], [1], color=FAULT_EDGE, transform=_lift(top, 0), clip_on=False, **style)
+        (mark,) = top.axes.plot(
+            [0], [1], color=span.colour or FAULT_EDGE, transform=_lift(top, 0), clip_on=False, **style
+        )
         (link,) = top.axes.plot(
             [0], [1], color=FAULT_EDGE, linestyle=":", linewidth=0.6, transform=_lift(top, 0), clip_on=False
         )
@@ -427,7 +461,7 @@ def _draw_bars(panel: Panel, bars: Sequence[Span], row: float, number: int) -> N
     style = bars[0].style
     height = 0.2 if style else 0.44
     extents = list(zip(start_s / factor, (end_s - start_s) / factor, strict=True))
-    colour = style.colour if style else STATE_GREY
+    colour = style.colour if style else bars[0].colour or STATE_GREY
     # The edge keeps an instant visible.
     panel.axes.broken_barh(extents, (row - height / 2, height), color=colour, linewidth=0.6, joinstyle="miter", zorder=3)
     if style and end_s.max() < _get_range_s(panel)[1]:

@@ -46,10 +46,13 @@ BASELINE_GREY = "#9A9A9A"
 MARK_GREY = "#333333"
 STATE_GREY = "#56657A"
 
-#: The shade of a fault, the colour of its name and its line, and the shade of the warm-up.
-FAULT_FILL = "#FBE8C6"
+#: The colour of the name and the line of a fault, and the shade of the warm-up.
 FAULT_EDGE = "#4D4D4D"
 WARMUP_FILL = "#E4E4E4"
+#: The colours of the shades of faults that overlap, that of a repair, and their opacity.
+FAULT_SHADES = (ORANGE, PURPLE, SKY, VERMILLION, STATE_GREY)
+REPAIR_SHADE = GREEN
+SHADE_ALPHA = 0.17
 
 Dash = Literal["-", "none"] | tuple[int, tuple[float, ...]]
 SOLID: Dash = "-"

@@ -44,7 +44,7 @@ class TimePanel:
 class SpanKind(StrEnum):
     """How an interval of time is shown."""
 
-    #: Named above the top panel, and shaded in all panels: a fault that ends, or the repair after a permanent one.
+    #: Named above the top panel, and shaded in all panels: a fault that ends, or a repair.
     SHADED = "shaded"
     #: A named vertical line at its start: a permanent fault, or an instant.
     LINE = "line"
@@ -52,7 +52,7 @@ class SpanKind(StrEnum):
     TICK = "tick"
     #: A bar in a labelled row above the panels: a state of a system. Bars of one label share a row.
     STRIP = "strip"
-    #: Shaded in grey: the time that is not measured.
+    #: Shaded in grey: the time that is not measured, or the start-up.
     WARMUP = "warm-up"
 
 
@@ -69,6 +69,8 @@ class Span:
     #: For a strip of one variant: its label without the variant's name, and the line of the variant.
     state: str = ""
     style: SeriesStyle | None = None
+    #: The colour of a shade, which its name or its strip repeats; empty for the default.
+    colour: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,7 +7,7 @@ import numpy as np
 from feitian_sim.experiments.results.job_times import measure_job_durations
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, downsample_curve
+from feitian_sim.report.data.series import Floats, downsample_series
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, run_time
@@ -45,7 +45,7 @@ def _draw_distribution(
     panel: Panel, label: str, values: Floats, series_style: SeriesStyle, lasted: Floats | None = None
 ) -> None:
     x, share = estimate_cdf(values, np.zeros(0) if lasted is None else lasted)
-    panel.draw_line(label, Series(*downsample_curve(x, share)), series_style, steps=True)
+    panel.draw_line(label, downsample_series(x, share), series_style, steps=True)
     if x[-1] > LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)

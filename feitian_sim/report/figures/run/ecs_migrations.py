@@ -10,7 +10,7 @@ from matplotlib.ticker import LogLocator, NullFormatter
 from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, downsample_curve
+from feitian_sim.report.data.series import Floats, Series, downsample_series
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale, choose_byte_scale, run_time
@@ -55,6 +55,8 @@ def _draw_rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column
     panel = builder.add_panel(
         "left to copy", scale, choose_byte_scale(max(curve.largest for curve in curves)), "left to copy"
     )
+    if len(curves) < len(took_s):
+        panel.selection = f"{len(curves)} of {len(took_s):,} migrations, from the shortest to the longest"
     for (label, curve), series_style in zip(shown.items(), CYCLE, strict=False):
         panel.draw_line(label, curve, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "."))
     for curve, series_style in zip(curves, CYCLE, strict=False):
@@ -82,7 +84,7 @@ def _label(rounds: int, down_s: float) -> str:
 def _draw_durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
     panel = builder.add_panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
     for label, values, series_style in (("downtime", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
-        panel.draw_line(label, Series(*downsample_curve(*estimate_cdf(values, np.zeros(0)))), series_style, steps=True)
+        panel.draw_line(label, downsample_series(*estimate_cdf(values, np.zeros(0))), series_style, steps=True)
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(LogLocator())
     panel.axes.xaxis.set_major_formatter(PLAIN)

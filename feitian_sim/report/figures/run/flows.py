@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, downsample_curve
+from feitian_sim.report.data.series import Floats, Series, downsample_series
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, choose_latency_scale
@@ -58,7 +58,7 @@ def _compute_cdf(times_s: Floats, unfinished: int = 0) -> Series:
     """Return the CDF of flow completion times. Unfinished flows count as longer than all others."""
     ordered = np.sort(times_s)
     share = np.arange(len(ordered) + 1) / (len(ordered) + unfinished)
-    return Series(*downsample_curve(np.append(ordered[:1], ordered), share))
+    return downsample_series(np.append(ordered[:1], ordered), share)
 
 
 def _format_caption(flows: int, unfinished: int) -> str:

@@ -11,7 +11,7 @@ from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 from feitian_sim.kernel.measures.request_bins import get_weights, with_bins
 from feitian_sim.report.data.curves import fit_bins
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, add_sampling_error, count_per_window, step_series
+from feitian_sim.report.data.series import Activity, Floats, add_sampling_error, count_per_window, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -25,6 +25,8 @@ from feitian_sim.report.figures.drawing.style import (
 )
 from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import REQUESTS_PER_S
+from feitian_sim.report.figures.run.loads import RunVariants
+from feitian_sim.report.figures.study import overlays
 
 #: The facts that end the requests of each service, from the top layer down.
 _REQUESTS = {
@@ -47,26 +49,39 @@ _PANELS, _WINDOWS = 3, 60
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """A panel of request rates for each service with a load whose requests failed or were retried."""
-    shown = [title for title, kind in _REQUESTS.items() if any(_has_trouble(run, kind) for run in data.runs)][:_PANELS]
+    troubled = [title for title, kind in _REQUESTS.items() if any(_has_trouble(run, kind) for run in data.runs)]
+    shown = troubled[:_PANELS]
     if not shown:
         return Omitted("no request of a workload failed or was retried")
     builder = FigureBuilder([2.3] if len(shown) == 1 else [1.45] * len(shown), width_in)
+    if len(shown) < len(troubled):
+        builder.selection = f"the top {len(shown)} of {len(troubled)} services with failures or retries"
     with paper_style():
         for title in shown:
             panel = builder.add_panel(title, choose_time_scale(data), REQUESTS_PER_S, f"{title} requests")
             windows = _choose_windows(data, _REQUESTS[title])
+            activities = _list_activities(data, _REQUESTS[title])
             rates = [_measure_rates(run, _REQUESTS[title], windows) for run in data.runs]
             for label, series_style in _STYLES.items():
                 series = step_series(windows, [run[label] for run in rates])
                 if len(data.runs) == 1 and label in ("goodput", "with an error") and title == "Pangu":
                     ended = _select_load_requests(with_bins(data.runs[0], windows), _REQUESTS[title])
                     series = add_sampling_error(series, select_rows(ended, ok=label == "goodput"), "weight")
+                series = overlays.confine_to_activity(series, activities)
                 if series.largest or label == "goodput":
                     panel.draw_line(label, series, series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Successful (goodput) and failed requests of workloads. Attempts include their retries; shed: rejected."
     return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
+
+
+def _list_activities(data: RunData, kind: str) -> list[Activity]:
+    """Return when each workload ran, in each run, whose requests end with facts of ``kind``."""
+    loads = {load for run in data.runs for load in set(with_bins(run).read_column(kind, "load"))}
+    variants = RunVariants(data, False)
+    runs = [run for point in variants.shown for run in variants.read_runs(point)]
+    return [activity for run in runs for load, activity in run.activities.items() if load in loads]
 
 
 def _choose_windows(data: RunData, kind: str) -> Floats:

@@ -20,13 +20,16 @@ _SHOWN = 6
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw each quota group's dominant resource share, and its guaranteed share as a thin line."""
-    groups = _select_largest_groups(data)
+    ranked = _rank_groups(data)
+    groups = sorted(ranked[:_SHOWN])
     if len(groups) < 2:
         return Omitted("there were fewer than two quota groups: there is no fuxi.quota of a second one")
     builder = FigureBuilder([2.1], width_in)
     with paper_style():
         panel = builder.add_panel("quota", choose_time_scale(data), PERCENT, "dominant share")
         panel.min_named = 1
+        if len(groups) < len(ranked):
+            panel.selection = f"the {len(groups)} of {len(ranked):,} groups with the largest shares"
         for group, series_style in zip(groups, CYCLE, strict=False):
             guaranteed = _trace_group(data, group, "guaranteed_ratio")
             if guaranteed.largest:
@@ -45,13 +48,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("quota", "Shares of quota groups", _CAPTION + format_runs(data))
 
 
-def _select_largest_groups(data: RunData) -> list[str]:
+def _rank_groups(data: RunData) -> list[str]:
     maximum: dict[str, float] = {}
     for run in data.runs:
         columns = run.columns(_QUOTA)
         for group, share in zip(columns["group"].astype(str), columns["share_ratio"], strict=True) if columns else ():
             maximum[group] = max(maximum.get(group, 0.0), float(share))
-    return sorted(sorted(maximum, key=lambda group: (-maximum[group], group))[:_SHOWN])
+    return sorted(maximum, key=lambda group: (-maximum[group], group))
 
 
 def _trace_group(data: RunData, group: str, column: str) -> Series:

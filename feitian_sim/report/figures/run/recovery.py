@@ -6,7 +6,7 @@ from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAI
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.spans import add_strips, list_strips, measure_strips_in
+from feitian_sim.report.figures.drawing.spans import add_strips, list_stall_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_axis import choose_time_scale
 from feitian_sim.report.figures.run import request_panels
@@ -46,6 +46,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         latencies = {f"latency of {load}": curves for load, curves in percentiles.items() if load not in dots}
     heights_in = [_PANEL_IN] * (has_levels + has_repair + len(throughputs) + len(latencies)) + [_DOTS_IN] * len(dots)
     strips = list_strips(data.timeline, data.duration_s, data.answer.called_systems)
+    strips += list_stall_strips(data.answer.stalls)
     if strips:
         heights_in.insert(0, measure_strips_in(strips))
     if not heights_in:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
+from feitian_sim.report.data.redundancy_levels import THINNED, RedundancyLevels, trace_redundancy
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series, compute_mean_over_runs, hold_latest
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
@@ -41,11 +41,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def draw_redundancy_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw the panel that counts chunks by their number of missing replicas."""
-    runs = [trace_redundancy(run).thin() for run in data.runs]
+    whole = [trace_redundancy(run) for run in data.runs]
+    runs = [levels.thin() for levels in whole]
     shown = {level: _trace_chunks(runs, level) for level in list_missing_levels(data)}
     groups, part = ("stripes", "shard") if _is_coded(data) else ("chunks", "replica")
     panel = builder.add_panel("redundancy", choose_time_scale(data), Scale(1.0, ""), f"{groups} degraded")
     panel.min_named = 1
+    if any(len(thinned.times_s) < len(levels.times_s) for thinned, levels in zip(runs, whole, strict=True)):
+        panel.selection = THINNED
     for level, series in shown.items():
         panel.draw_line(_label(level, part), series, _STYLES.get(level, _STYLES[3]), steps=True)
     peaks = [series.largest for series in shown.values()]

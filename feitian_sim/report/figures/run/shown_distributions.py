@@ -16,7 +16,7 @@ from feitian_sim.kernel.measures.metric import Durations, Metric
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.curves import SHARES
 from feitian_sim.report.data.run_data import read_scenario
-from feitian_sim.report.data.series import Floats, Series, downsample_curve
+from feitian_sim.report.data.series import Floats, Series, describe_downsampling, downsample_curve
 from feitian_sim.report.data.variants import Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted
 from feitian_sim.report.figures.drawing.style import paper_style
@@ -119,7 +119,8 @@ def _draw_panel(builder: FigureBuilder, variants: Variants, metric: Metric, samp
     panel.min_named = 1 if variants.axes else 2
     for point, sample in samples.items():
         shares = np.cumsum(sample.counts) / sample.total_count
-        series = Series(np.append(sample.values[0], sample.values), np.append(0.0, shares))
+        selection = describe_downsampling(len(sample.values), round(float(sample.counts.sum())))
+        series = Series(np.append(sample.values[0], sample.values), np.append(0.0, shares), selection=selection)
         line = panel.draw_line(variants.format_values(point), series, variants.get_style(point), steps=True)
         line.set_markevery(np.searchsorted(series.y, _MARKED_SHARES * shares[-1]).tolist())
     if is_logarithmic:

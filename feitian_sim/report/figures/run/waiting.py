@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, downsample_curve
+from feitian_sim.report.data.series import Floats, Series, downsample_series
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, choose_latency_scale
@@ -46,7 +46,7 @@ def _pool_durations_s(data: RunData, column: str) -> Floats:
 def _compute_ccdf(times_s: Floats) -> Series:
     ordered = np.sort(times_s)[:-_FEWEST]
     longer = 1.0 - np.arange(1, len(ordered) + 1) / len(times_s)
-    return Series(*downsample_curve(ordered, longer))
+    return downsample_series(ordered, longer)
 
 
 _CAPTION = "Share of the requests that waited, or were served, for longer than a given time."

@@ -185,6 +185,8 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
     pairs = [named[name] for name in layout.select(list(named), _PANELS)]
     builder = layout.create_builder(len(pairs), 2.1 if len(pairs) == 1 else 1.6, min(2, len(pairs)))
     builder.legend_title = compared.format_keys()
+    if len(pairs) < len(named):
+        builder.selection = f"{len(pairs)} of {len(named)} pairs of metrics"
     with paper_style():
         for label in compared.labels:
             builder.mark_series(compared.format_legend(label), compared.get_label_style(label))

@@ -163,6 +163,7 @@ def _draw_recovery_panel(builder: FigureBuilder, compared: Compared, name: str, 
         curves[point] = Series(times_s, np.mean([hold_latest(run.steps.x, run.steps.y, times_s) for run in runs], axis=0))
     largest = max(series.largest for series in curves.values())
     panel = builder.add_panel(name, run_time(end_s), scale_of(recovery.unit, largest), recovery.label)
+    panel.selection = f"the values at {_POINTS} evenly spaced times"
     _draw_lines(panel, compared, curves)
     if not recovery.unit:
         panel.axes.yaxis.set_major_formatter(lambda value, _: format_short_count(value))

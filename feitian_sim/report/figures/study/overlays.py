@@ -20,9 +20,9 @@ from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric, is_count
 from feitian_sim.report.data.curves import PERCENTS, SHARES, Quantiles, RunCurves
 from feitian_sim.report.data.latencies import Dots
-from feitian_sim.report.data.series import Floats, Series, average_steps, compute_mean_over_runs
+from feitian_sim.report.data.series import Activity, Floats, Series, average_steps, compute_mean_over_runs, confine_rates
 from feitian_sim.report.data.variants import SweepAxis, Variants
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, get_active_layout
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
     DOTTED,
@@ -34,6 +34,7 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_time_axis
+from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
 from feitian_sim.report.figures.drawing.units import (
     LOG_RANGE,
     PERCENT,
@@ -51,6 +52,11 @@ _MARKERS = 6
 _MAX_VARIANTS_WITH_MEDIAN = 3
 #: Up to this number, recorded values get a larger mark than a dot.
 _MAX_LARGE_MARKS = 50
+#: A start-up is shaded from this share of the run, and from this multiple of the median latency.
+_MIN_STARTUP_SHARE = 0.005
+_STARTUP_LATENCIES = 10
+#: A workload that begins after this share of the run meets a platform that has started.
+_MAX_STARTUP_SHARE = 0.1
 _PER_S = Scale(1.0, "1/s")
 #: A key changes the offered load if it changes a load's throughput by this factor.
 _LOAD_RANGE = 1.2
@@ -189,6 +195,28 @@ def draw_step_panels(builder: FigureBuilder, variants: Variants, panels: Mapping
         _draw_steps(panel, variants, means[name])
 
 
+def _list_startups(variants: Variants) -> list[Span]:
+    """Return the span until the last workload had started up, unless it is too short to see, or within the warm-up."""
+    span = _find_span(variants)
+    firsts = [variants.read_runs(point)[0] for point in variants.shown]
+    end_s = max(
+        (_find_startup_end_s(run, load) for run in firsts for load in run.latencies if load in run.loads), default=0.0
+    )
+    if end_s <= max(span.warmup_s, _MIN_STARTUP_SHARE * span.duration_s):
+        return []
+    return [Span(kind=SpanKind.WARMUP, label="start-up", start_s=span.warmup_s, end_s=end_s)]
+
+
+def _find_startup_end_s(run: RunCurves, load: str) -> float:
+    """Return when a workload's start-up ended; 0 if it took no longer than an ordinary request."""
+    activity = run.activities[load]
+    if activity.start_s >= min(activity.first_trigger_s, _MAX_STARTUP_SHARE * run.duration_s):
+        return 0.0
+    median_s = float(np.interp(0.5, SHARES, run.latencies[load].values_s))
+    is_slow = activity.started_up_s - activity.start_s > _STARTUP_LATENCIES * median_s
+    return activity.started_up_s if is_slow else 0.0
+
+
 def _find_peak(series: Series) -> float:
     """Return the largest value of a line that may have gaps, without its band."""
     return Series(series.x, series.y).largest
@@ -215,6 +243,7 @@ def finish_over_time(builder: FigureBuilder, variants: Variants, name: str, titl
         # Requests that fail or wait are activity too, although no line shows them.
         ends_s = [run.active_until_s[load] for own in runs for run in own for load in run.loads]
         builder.active_until_s = max(ends_s, default=0.0)
+        builder.spans += _list_startups(variants)
     draw_time_axis(builder, _find_span(variants), timeline)
     if max(map(len, runs)) > 1:
         caption += " Faults: run 0." * bool(timeline.triggers)
@@ -234,8 +263,25 @@ def _draw_over_time(
     return finish_over_time(builder, variants, name, title, caption + note)
 
 
+def confine_to_activity(rates: Series, activities: Sequence[Activity]) -> Series:
+    """Return the rates for the time in which any of the workloads ran. Bins of a chosen width keep that width."""
+    if not activities or get_active_layout().bin_s is not None:
+        return rates
+    return confine_rates(rates, Activity.join(activities))
+
+
 def collect_throughput(variants: Variants, *, with_operations: bool = False) -> dict[str, StepCurves]:
-    """Return the throughput of each load: bytes where it moves data in Pangu, and otherwise answered requests."""
+    """Return the throughput of each load: bytes where it moves data in Pangu, and otherwise answered requests.
+
+    Each variant has one curve, the mean of its runs, which covers only the time in which the load ran.
+    """
+    activities = _collect(variants, lambda run: run.activities)
+
+    def confine(load: str, curves: Mapping[Point, list[Series]]) -> dict[Point, list[Series]]:
+        return {
+            point: [confine_to_activity(average_steps(runs), activities[load][point])] for point, runs in curves.items()
+        }
+
     moved = _collect_loads(variants, lambda run: run.byte_rates)
     panels: dict[str, StepCurves] = {}
     for load, answered in _collect_loads(
@@ -243,9 +289,9 @@ def collect_throughput(variants: Variants, *, with_operations: bool = False) -> 
     ).items():
         has_bytes = any(series.largest for runs in moved.get(load, {}).values() for series in runs)
         if has_bytes and moved[load].keys() == answered.keys():
-            panels[load] = (f"throughput of {load}", "B/s", moved[load])
+            panels[load] = (f"throughput of {load}", "B/s", confine(load, moved[load]))
         else:
-            panels[load] = (f"throughput of {load}", REQUESTS_PER_S.unit, answered)
+            panels[load] = (f"throughput of {load}", REQUESTS_PER_S.unit, confine(load, answered))
     return panels
 
 
@@ -412,7 +458,10 @@ def _trace_distribution(runs: Sequence[Quantiles], is_tail: bool) -> tuple[Serie
     low, high = (None if limit is None else limit[kept] for limit in (series.low, series.high))
     is_bound = is_bound[kept]
     is_bound[-1] |= any(run.open_ratio for run in runs)
-    return Series(series.y[kept], np.round(1 - SHARES if is_tail else SHARES, 12)[kept], low, high), is_bound
+    shares = np.round(1 - SHARES if is_tail else SHARES, 12)[kept]
+    return Series(
+        series.y[kept], shares, low, high, selection="percentiles at fixed shares, denser in the tail"
+    ), is_bound
 
 
 def _draw_distributions(

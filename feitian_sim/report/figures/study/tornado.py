@@ -41,20 +41,25 @@ def draw_gallery(folder: Path, width_in: float | None = None) -> Gallery:
 def draw(findings: Findings, width_in: float | None = None) -> Drawing | Omitted:
     """Draw a panel for each variant in which a setting matters."""
     shown = {
-        variant.label: effects[:_MAX_SETTINGS]
+        variant.label: effects
         for variant in findings.variants
         if (effects := [effect for effect in variant.effects if effect.matters])
     }
     if not shown:
         return Omitted("no single setting was found to move the metric")
-    builder = FigureBuilder([_MARGIN_IN + _ROW_IN * len(effects) for effects in shown.values()], width_in or PAGE_IN)
+    builder = FigureBuilder(
+        [_MARGIN_IN + _ROW_IN * len(effects[:_MAX_SETTINGS]) for effects in shown.values()], width_in or PAGE_IN
+    )
     with paper_style():
         for side, (colour, _) in _BARS.items():
             builder.mark(f"setting {side}", Patch(color=colour))
-        for label, effects in shown.items():
+        for label, mattering in shown.items():
+            effects = mattering[:_MAX_SETTINGS]
             is_relative = all(change.baseline != 0 for effect in effects for change in effect.changes.values())
             scale = PERCENT if is_relative else Scale(1.0, findings.unit)
             panel = builder.add_panel(label or "tornado", scale, Scale(1.0, ""), "")
+            if len(effects) < len(mattering):
+                panel.selection = f"the {len(effects)} largest of {len(mattering)} effects"
             panel.axes.set_title(label, loc="left")
             panel.axes.set_xlabel(f"Change of {findings.label}" + (f" ({scale.unit})" if scale.unit else ""))
             _draw_bars(panel, effects, findings.unit, is_relative=is_relative)

@@ -51,8 +51,8 @@ YCSB_METRICS: tuple[Metric, ...] = (
     Metric(
         "ots.longest_pause_s",
         "s",
-        "Longest time after the warm-up from the start of an operation until the next success of any operation of its "
-        "ycsb load (ots.operation).",
+        "Longest time after the warm-up from the start of an operation until the next success of the same kind of "
+        "operation in its ycsb load (ots.operation). Start-up, until the first success or fault, is left out.",
         _measured(LoadRequests.measure_longest_pause_s),
         label="longest time without a success in OTS",
         category="duration",
