@@ -128,8 +128,10 @@ def test_the_largest_files_stay_out_of_a_full_page_which_says_so(one_run, monkey
     assert re.findall(r'download="([^"]+)">\w+</a> \(too large', page) == [max(sizes, key=sizes.get)]
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("kind", OPTIONS)
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "kind", [kind if kind == "run" else pytest.param(kind, marks=pytest.mark.release) for kind in OPTIONS]
+)
 def test_every_link_works_from_a_file(study, kind, tmp_path):
     folder = study(kind)
     # Chromium's own listing of a folder prints a warning.

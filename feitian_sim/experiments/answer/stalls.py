@@ -11,6 +11,9 @@ from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.answer.requests import list_operations
 from feitian_sim.kernel.measures.metric import AtLeast, Tables
 from feitian_sim.runtime.load_requests import ANY_OP, LoadRequests
+from feitian_sim.runtime.segment_stats import find_active_s as find_active_s
+from feitian_sim.runtime.summary import PAUSE_LABEL as PAUSE_LABEL
+from feitian_sim.runtime.summary import PAUSE_NOTE as PAUSE_NOTE
 
 #: A stall is notable from this length, and from this multiple of the median latency in the workload's fastest phase.
 #: Source: own assumption; as for a request that is overdue.

@@ -46,6 +46,12 @@ def explain_system(name: str) -> str:
     return f"{written_name}: {purpose.removesuffix(')')}." if purpose else ""
 
 
+def list_led_roles() -> list[str]:
+    """Return the roles with one leader. RDS has a primary for each database instead."""
+    roles = (role for system in SUBSYSTEMS if system.name != "rds" for role in (*system.quorums, *system.elected))
+    return list(dict.fromkeys(roles))
+
+
 def describe_cluster(cluster: ClusterConfig) -> str:
     """Return the size of a cluster without its clients, such as ``5 racks x 4 machines``."""
     rack_count = len(cluster.rack_names)

@@ -8,16 +8,20 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from copy import copy
-from dataclasses import dataclass
 
 import numpy as np
 
 from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.reruns import (
+    ATTEMPT_COLUMNS,
+    ATTEMPT_KINDS,
+    RERUNS_STATE,
+    Attempt,
+    Rerun,
+    explain_reruns,
+)
 from feitian_sim.experiments.answer.text import get_system_name
-from feitian_sim.fuxi.job.attempts import RERUNS_STATE, mark_reruns, read_attempts
-from feitian_sim.fuxi.job.facts import ATTEMPTS_PER_MASTER, InstanceAbandoned, InstanceEnded, InstanceOpen
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.kernel.names import join_names
 from feitian_sim.report.console.leaders import Members
@@ -31,25 +35,14 @@ TIMELINE_WORDS = "timeline words"
 #: Another that is not shown: when an event of the timeline ends.
 TIMELINE_END = "timeline end"
 
-#: The job, the task, the instance and the number of an attempt.
-type _Attempt = tuple[str, str, int, int]
-_ATTEMPT_COLUMNS = ("job", "task", "instance", "attempt")
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Rerun:
-    start_s: float
-    cause: str
-    previous_machine: str
-
 
 def annotate_run(run: StoredRun, answer: Answer) -> StoredRun:
     """Return a copy of a run with the added columns, and with the timeline of ``answer`` as a table."""
     members = Members(run)
-    reruns = _explain_reruns(run)
+    reruns = explain_reruns(run.tables)
     annotated = copy(run)
     annotated.facts = {kind: _add_machines(kind, columns, members) for kind, columns in run.facts.items()}
-    for kind in (InstanceEnded.kind, InstanceAbandoned.kind, InstanceOpen.kind):
+    for kind in ATTEMPT_KINDS:
         if reruns and kind in run.facts:
             annotated.facts[kind] = _add_reruns(run.facts[kind], reruns)
     annotated.facts[TIMELINE_KIND] = _tabulate_timeline(answer, list(reruns.values()))
@@ -86,41 +79,8 @@ def _add_machines(kind: str, columns: dict[str, Column], members: Members) -> di
     return columns
 
 
-def _explain_reruns(run: StoredRun) -> dict[_Attempt, _Rerun]:
-    """Return the attempts that the timeline counts as reruns. The cause of each is how its predecessor ended."""
-    attempts = {}
-    # The tables of an older version may be without a column.
-    with suppress(KeyError):
-        attempts = read_attempts(run.tables)
-    if not attempts or not (is_rerun := mark_reruns(attempts)).any():
-        return {}
-    keys: list[_Attempt] = list(zip(*(attempts[name].tolist() for name in _ATTEMPT_COLUMNS), strict=True))
-    rerun_rows = np.flatnonzero(is_rerun).tolist()
-    rows_by_instance: dict[tuple[str, str, int], list[int]] = {keys[row][:3]: [] for row in rerun_rows}
-    for row, ((job, task, first, _), count) in enumerate(zip(keys, attempts["count"].tolist(), strict=True)):
-        for instance in range(first, first + count):
-            if (job, task, instance) in rows_by_instance:
-                rows_by_instance[job, task, instance].append(row)
-    reruns = {}
-    for row in rerun_rows:
-        number = keys[row][3]
-        earlier = [other for other in rows_by_instance[keys[row][:3]] if keys[other][3] < number]
-        # The loser of a race ends after the winner, but only the loss of the winner's result makes an instance run again.
-        previous = max(earlier, key=lambda other: (attempts["reason"][other] != "raced", attempts["ended_s"][other]))
-        if not attempts["ok"][previous]:
-            cause = attempts["reason"][previous] or "no result"
-        elif keys[previous][3] // ATTEMPTS_PER_MASTER == number // ATTEMPTS_PER_MASTER:
-            cause = "output lost"
-        else:
-            cause = "output lost, or not in the snapshot of the restarted JobMaster"
-        reruns[keys[row]] = _Rerun(
-            start_s=float(attempts["started_s"][row]), cause=cause, previous_machine=attempts["machine"][previous]
-        )
-    return reruns
-
-
-def _add_reruns(columns: Mapping[str, Column], reruns: Mapping[_Attempt, _Rerun]) -> dict[str, Column]:
-    found = [reruns.get(key) for key in zip(*(columns[name].tolist() for name in _ATTEMPT_COLUMNS), strict=True)]
+def _add_reruns(columns: Mapping[str, Column], reruns: Mapping[Attempt, Rerun]) -> dict[str, Column]:
+    found = [reruns.get(key) for key in zip(*(columns[name].tolist() for name in ATTEMPT_COLUMNS), strict=True)]
     for row in np.flatnonzero(columns.get("is_repeat", ())):
         found[row] = None
     words = f"{get_system_name('fuxi')} {RERUNS_STATE}"
@@ -132,7 +92,7 @@ def _add_reruns(columns: Mapping[str, Column], reruns: Mapping[_Attempt, _Rerun]
     return _insert_before(columns, "job", added)
 
 
-def _tabulate_timeline(answer: Answer, reruns: list[_Rerun]) -> dict[str, Column]:
+def _tabulate_timeline(answer: Answer, reruns: list[Rerun]) -> dict[str, Column]:
     """Return each event of the timeline, also those that share a row there. A search for that row finds them all."""
     pairs = [(event, row) for row in list_rows(answer) for event in row.parts or [row]]
     pairs.sort(key=lambda pair: pair[0].start_s)

@@ -10,11 +10,11 @@ from math import inf
 from operator import itemgetter
 from typing import Any, NamedTuple
 
+from feitian_sim.experiments.answer.text import list_led_roles
 from feitian_sim.experiments.answer.triggers import name_role
 from feitian_sim.kernel.measures.intervals import Interval
 from feitian_sim.kernel.names import find_names
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
 class Change(NamedTuple):
@@ -79,15 +79,9 @@ def _list_rows(run: StoredRun, kind: str, *names: str) -> Iterator[tuple[Any, ..
         yield from run.list_rows(kind, *names)
 
 
-def _list_led_roles() -> list[str]:
-    """Return the roles with one leader. RDS has a primary for each database instead."""
-    roles = (role for system in SUBSYSTEMS if system.name != "rds" for role in (*system.quorums, *system.elected))
-    return list(dict.fromkeys(roles))
-
-
 def _find_role(name: str) -> str:
     """Return the role of a Paxos group or an elected service: the one of that name, or else its system's first."""
-    roles = _list_led_roles()
+    roles = list_led_roles()
     system = name.partition(".")[0]
     return name if name in roles else next((role for role in roles if role.startswith(f"{system}.")), "")
 
@@ -98,7 +92,7 @@ def _trace_roles(run: StoredRun, members: Members) -> dict[str, list[Change]]:
         elections[_find_role(group)].append(Change(time_s, members.locate_in_group(group, number)))
     if any(changes[0].time_s == 0 for changes in elections.values()):
         # On a platform that runs from the start, the first candidates have won before time 0, and so without a fact.
-        for role in _list_led_roles():
+        for role in list_led_roles():
             if role in run.roles and role not in elections:
                 elections[role].append(Change(0.0, run.roles[role][0]))
     for time_s, owner in _list_rows(run, "nuwa.elected", "time_s", "owner"):
@@ -114,7 +108,7 @@ def _trace_roles(run: StoredRun, members: Members) -> dict[str, list[Change]]:
                 vacancies[_find_role(name)].append((start_s, inf))
     return {
         name_role(role, "leader"): _interrupt(elections[role], vacancies[role])
-        for role in _list_led_roles()
+        for role in list_led_roles()
         if role in elections
     }
 

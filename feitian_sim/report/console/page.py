@@ -122,7 +122,8 @@ def build_document(
     if run.results.interrupted:
         notices.append("The experiment was interrupted. This run of it is complete.")
     if (runs := len(run.results.digests)) > 1:
-        notices.append(f"This is run {run.number} of {runs:,}. For another, use feitian explore --run 0 to {runs - 1}.")
+        command = f"feitian explore . --run {(run.number + 1) % runs}"
+        notices.append(f"This is run {run.number} of {runs:,}. For another, in the results folder: {command}")
     if list_binned_kinds(run.facts):
         notices.append(
             "The batched model records latency histograms, not single requests. The plots of requests show means over "
@@ -136,7 +137,7 @@ def build_document(
         notices.append(
             f"The list and the stories have {sum(map(len, kept.values())):,} of {wanted_count:,} events: of "
             f"{', '.join(cut)} only a part, failures and slow requests first. Racks and plots are made of all. For all "
-            "events of a shorter time, use feitian explore with --from and --to."
+            "events of a shorter time, add --from and --to to feitian explore."
         )
     return _build_overview(run, data, answer.timeline.cuts_s) | packed | {"notices": notices, "block": block}
 

@@ -15,6 +15,7 @@ import numpy as np
 
 from feitian_sim.experiments.answer.incident import list_periods
 from feitian_sim.experiments.answer.requests import list_operations, measure_after_warmup, measure_durations
+from feitian_sim.experiments.answer.stalls import find_active_s
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
 from feitian_sim.experiments.runs.run_folder import open_run
@@ -47,7 +48,6 @@ from feitian_sim.report.data.series import (
 )
 from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, round_window_s
-from feitian_sim.runtime.segment_stats import find_active_s
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests

@@ -131,7 +131,8 @@ def _describe_purchase(table: DesignTable, column: Column) -> Iterator[str]:
     price = format_quantity(purchase.price_usd, DOLLARS)
     yield f"Buy {join_words(parts)}, for {price}{design}." if parts else f"Buy nothing{design}."
     if purchase.added_count and purchase.rack_size and not purchase.rack_count:
-        yield f"The machines go to the smallest existing racks. The largest rack then has {purchase.rack_size:,} machines."
+        largest = pluralize(purchase.rack_size, "machine")
+        yield f"The machines go to the smallest existing racks. The largest rack then has {largest}."
 
 
 def _describe_capacity_after(table: DesignTable, column: Column) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import describe_model, is_request_count
-from feitian_sim.experiments.answer.stalls import Stall
+from feitian_sim.experiments.answer.stalls import PAUSE_LABEL, PAUSE_NOTE, Stall
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
@@ -16,7 +16,6 @@ from feitian_sim.report.sections.estimates import (
     add_coverage,
     format_count,
 )
-from feitian_sim.runtime.summary import PAUSE_LABEL, PAUSE_NOTE
 
 NOT_MEASURED = "nothing to measure"
 _MARGIN_LEGEND = "The batched model records requests in intervals of time, which limit the precision of that time."
