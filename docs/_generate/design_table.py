@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.experiments.assessment.rows import find_section
+from feitian_sim.experiments.planning.table.rows import find_section
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.report.sections.design_rows import GROUPS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, find_row

@@ -38,9 +38,9 @@ from feitian_sim.api.results import (
     WhyResults,
 )
 from feitian_sim.experiments import kinds
-from feitian_sim.experiments.assessment.study import Assess, parse_purchase
 from feitian_sim.experiments.compare.compare import Compare
-from feitian_sim.experiments.durability.study import Durability
+from feitian_sim.experiments.planning.commands.assess import Assess, parse_purchase
+from feitian_sim.experiments.planning.commands.durability import Durability
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import index_units
 from feitian_sim.experiments.runs.executors import InProcessEngine

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 import pandas as pd
 
 from feitian_sim.experiments.answer.answer import Answer, read_answer
-from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.kinds import read_study_kind
+from feitian_sim.experiments.planning.table.table import read_table
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.csv_tables import load_overview, load_table
 from feitian_sim.experiments.results.job_times import PHASES, measure_job_times

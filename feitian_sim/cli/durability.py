@@ -31,7 +31,7 @@ def durability_command(
     variant reaches the target, 2 when no variant has an accepted estimate, and 4 when only some have one.
     Each variant has 3 runs by default; `feitian resume` continues a study that was stopped.
     """
-    from feitian_sim.experiments.durability.study import Durability
+    from feitian_sim.experiments.planning.commands.durability import Durability
 
     given["overrides"] += tuple(
         f"durability.{key}={value}" for key, value in (("horizon", horizon), ("method", method)) if value

@@ -203,7 +203,7 @@ def _find_explanations(key: str) -> tuple[Explanation, ...]:
     from feitian_sim.scenario.reference.glossary import list_meanings
 
     if key.startswith("durability.") or " " in key:
-        from feitian_sim.experiments.losses.figures import METRICS
+        from feitian_sim.experiments.planning.risk.figures import METRICS
 
         for figure in METRICS:
             if key.casefold() in (figure.name, figure.label.casefold()):

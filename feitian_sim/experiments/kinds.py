@@ -23,10 +23,10 @@ from feitian_sim.trust import use_replay_trust
 
 #: Where each kind is defined. The report of one study does not import the others.
 KINDS = {
-    "durability": "feitian_sim.experiments.durability.study:Durability",
+    "durability": "feitian_sim.experiments.planning.commands.durability:Durability",
     "sensitivity": "feitian_sim.experiments.sensitivity.study:Sensitivity",
     "compare": "feitian_sim.experiments.compare.compare:Compare",
-    "assess": "feitian_sim.experiments.assessment.study:Assess",
+    "assess": "feitian_sim.experiments.planning.commands.assess:Assess",
     "sweep": "feitian_sim.experiments.sweep.sweep:Sweep",
     "run": "feitian_sim.experiments.studies.run:Run",
 }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.kernel import MIB, SECOND
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint.rules import find_server_memory
-from feitian_sim.pangu.survey.low_fill import LOW_FILL
+from feitian_sim.pangu.risk.low_fill import LOW_FILL
 from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, weigh_delay
 from feitian_sim.runtime.measured_run import MeasuredRun
 

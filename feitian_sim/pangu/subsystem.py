@@ -22,7 +22,7 @@ from feitian_sim.pangu.reads.replica_selection import SELECTORS, ReplicaSelector
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer
 from feitian_sim.pangu.recovery.repair_plan import REPAIR_PLANS, RepairPlan
 from feitian_sim.pangu.redundancy import ErasureCode
-from feitian_sim.pangu.survey import metrics as survey_metrics
+from feitian_sim.pangu.risk import metrics as survey_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.failure_detector import DETECTORS, DetectionPolicy
 from feitian_sim.runtime.subsystem import (

@@ -56,9 +56,9 @@ from feitian_sim.pangu.rebalance import Rebalancer, create_rebalancer
 from feitian_sim.pangu.rebalance.remapping import Remapping
 from feitian_sim.pangu.recovery.repair_plan import DirectRepair, RepairPlan
 from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.pangu.risk.layout import Layout
+from feitian_sim.pangu.risk.survey import survey
 from feitian_sim.pangu.scrub_load import charge_scrubbing
-from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.survey import survey
 from feitian_sim.paxos import Quorums
 from feitian_sim.replog import Group
 from feitian_sim.runtime.cell_context import CellContext

@@ -23,7 +23,7 @@ from feitian_sim.kernel import SECOND, ScenarioError, Stream, limits
 from feitian_sim.kernel.distributions import Constant, Distribution, Exponential
 from feitian_sim.kernel.fault_traits import DataEffect
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, compute_midpoints
+from feitian_sim.pangu.risk.sources import BINS, QUANTILES, TAILED, Source, compute_midpoints
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.roles import assign_roles

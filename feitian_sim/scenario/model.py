@@ -27,7 +27,7 @@ from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
 from feitian_sim.pangu.config.cell import PanguConfig, SurveyConfig
-from feitian_sim.pangu.durability.config import DurabilityConfig
+from feitian_sim.pangu.risk.config import DurabilityConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem

@@ -11,12 +11,12 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.losses.estimator import LossEstimator
-from feitian_sim.experiments.losses.figures import METRICS
+from feitian_sim.experiments.planning.risk.estimator import LossEstimator
+from feitian_sim.experiments.planning.risk.figures import METRICS
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import YEAR, Simulation
 from feitian_sim.kernel.memory_limits import MemoryLimit
-from feitian_sim.pangu.durability.estimates import Estimate
+from feitian_sim.pangu.risk.estimates import Estimate
 from feitian_sim.scenario import load
 from feitian_sim.scenario.failure_sources import failure_sources
 
@@ -105,7 +105,7 @@ def test_a_requirement_on_a_row_is_not_silently_ignored(answer):
 
 def test_too_little_memory_is_said_before_the_faults_are_checked(answer, monkeypatch, limit_memory):
     limit_memory(MemoryLimit(1 << 20, "this machine"))
-    monkeypatch.delattr("feitian_sim.experiments.losses.estimator.failure_sources")
+    monkeypatch.delattr("feitian_sim.experiments.planning.risk.estimator.failure_sources")
     assert "GiB of memory" in answer(code=ExitCode.REJECTED)[1]
 
 

@@ -10,12 +10,12 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.risks import estimate_yearly_risks
-from feitian_sim.experiments.durability import task
+from feitian_sim.experiments.planning.commands import durability_task as task
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.risk.risks import estimate_yearly_risks
 from feitian_sim.experiments.studies.status import read_status
-from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.scenario import load
 from tests.support.studies import durability
 

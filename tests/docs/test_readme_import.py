@@ -10,8 +10,8 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment import risks
-from feitian_sim.experiments.assessment.model import NOT_REQUESTED
+from feitian_sim.experiments.planning.model import NOT_REQUESTED
+from feitian_sim.experiments.planning.risk import risks
 from tests.support.doc_examples import blocks, commands
 from tests.support.paths import REPOSITORY
 
@@ -36,7 +36,7 @@ def test_larger_disks_repair_as_fast_until_they_are_filled(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ):
     monkeypatch.chdir(tmp_path)
-    # Sampling the chances would take most of the time. ``tests/experiments/assessment`` checks them.
+    # Sampling the chances would take most of the time. ``tests/experiments/planning`` checks them.
     skipped = risks.YearlyRisks(total=NOT_REQUESTED, without_racks=NOT_REQUESTED)
     monkeypatch.setattr(risks, "estimate_yearly_risks", lambda *_: skipped)
     monkeypatch.setattr(risks, "estimate_outage_risk", lambda *_: NOT_REQUESTED)

@@ -6,7 +6,7 @@ from functools import cache
 
 import pytest
 
-from feitian_sim.experiments.assessment.model import RepairOutcome
+from feitian_sim.experiments.planning.model import RepairOutcome
 from feitian_sim.scenario import build, load_text
 from tests.support.layouts import find_outcome
 

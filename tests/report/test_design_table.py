@@ -9,13 +9,13 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.choice import choose_design
-from feitian_sim.experiments.assessment.model import Assessment, Clients, Missing, RepairOutcome, Utilisation
-from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO
-from feitian_sim.experiments.assessment.table import Cell, DesignTable
+from feitian_sim.experiments.planning.model import Assessment, Clients, Missing, RepairOutcome, Utilisation
+from feitian_sim.experiments.planning.risk.risks import OUTAGE_LOSS_RATIO
+from feitian_sim.experiments.planning.table.choice import choose_design
+from feitian_sim.experiments.planning.table.table import Cell, DesignTable
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.pangu.survey.levels import QuorumSurvival
+from feitian_sim.pangu.risk.levels import QuorumSurvival
 from feitian_sim.report.commands.assessment import describe_assessment
 from feitian_sim.report.commands.durability import format_cells
 from feitian_sim.report.figures.drawing.style import POLICY_STYLES

@@ -7,8 +7,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.room import measure_room
+from feitian_sim.experiments.planning.capacity.room import measure_room
+from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.measures.metric import select_rows
 from feitian_sim.pangu.placement.cluster_view import ClusterView

@@ -11,7 +11,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
+from feitian_sim.experiments.planning.risk.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.lint import ScenarioProblems

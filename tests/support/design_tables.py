@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from feitian_sim.experiments.assessment.model import (
+from feitian_sim.experiments.planning.model import (
     Assessment,
     Assumptions,
     Migration,
@@ -16,9 +16,9 @@ from feitian_sim.experiments.assessment.model import (
     Survival,
     UnitLoss,
 )
-from feitian_sim.experiments.assessment.rows import list_cells, list_rows
-from feitian_sim.experiments.assessment.table import Column, DesignTable
-from feitian_sim.pangu.durability.estimates import Estimate
+from feitian_sim.experiments.planning.table.rows import list_cells, list_rows
+from feitian_sim.experiments.planning.table.table import Column, DesignTable
+from feitian_sim.pangu.risk.estimates import Estimate
 
 ASSUMPTIONS = Assumptions(
     reserved_level="rack",

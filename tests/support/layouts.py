@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.incidents import simulate_incidents
-from feitian_sim.experiments.assessment.layout import survey_layout
-from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Survival, UnitLoss
-from feitian_sim.experiments.assessment.room import measure_room
-from feitian_sim.experiments.assessment.survival import measure_survival
-from feitian_sim.pangu.survey.survey import Survey
+from feitian_sim.experiments.planning.capacity.room import measure_room
+from feitian_sim.experiments.planning.capacity.survey import survey_layout
+from feitian_sim.experiments.planning.capacity.survival import measure_survival
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.model import RepairOutcome, Room, Survival, UnitLoss
+from feitian_sim.experiments.planning.repairs.incidents import simulate_incidents
+from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
+from feitian_sim.pangu.risk.survey import Survey
 from feitian_sim.scenario import Loaded
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
+from feitian_sim.experiments.planning.risk.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.reference.explain import list_described_keys

@@ -9,8 +9,8 @@ from functools import cached_property
 
 from feitian_sim.experiments.answer.goals import Goal, build_goal, expand_metric_names
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
-from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.experiments.compare.paired import Difference, compute_variant_interval, estimate_difference
+from feitian_sim.experiments.planning.model import RepairOutcome
 from feitian_sim.experiments.results.manifest import RunRecord, find_always_idle, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, compute_wilson_interval, mean
 from feitian_sim.experiments.results.summary import Verdict

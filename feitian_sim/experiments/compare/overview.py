@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.assessment.model import RepairOutcome
+from feitian_sim.experiments.planning.model import RepairOutcome
 from feitian_sim.experiments.results.confinement import open_atomic_text
 from feitian_sim.experiments.results.csv_tables import OVERVIEW_KEYS, OVERVIEW_NOTE, write_rows
 from feitian_sim.experiments.results.statistics import describe_coverage

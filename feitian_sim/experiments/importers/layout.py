@@ -11,8 +11,8 @@ from copy import deepcopy
 from dataclasses import dataclass, replace
 from typing import Any, NoReturn
 
-from feitian_sim.experiments.assessment.default_faults import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
+from feitian_sim.experiments.planning.risk.default_faults import DEFAULT_FAULTS
 from feitian_sim.hardware.machine_list import RESERVED
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.names import explain_invalid_name, fold_name

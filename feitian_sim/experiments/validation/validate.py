@@ -257,7 +257,7 @@ def _estimate_durability(loaded: Loaded, validation: ValidationConfig, data: tup
             requested.setdefault(list_variants(published)[0], {})[place] = published.estimate
     if not requested:
         return {}
-    from feitian_sim.experiments.durability.published import Estimator
+    from feitian_sim.experiments.planning.risk.published import Estimator
 
     estimator, rows = Estimator(), {}
     for given, wanted in requested.items():

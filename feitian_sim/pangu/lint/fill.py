@@ -16,7 +16,7 @@ from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.initial_fill import weigh_groups_by_fill
 from feitian_sim.pangu.placement.spread import with_spread
-from feitian_sim.pangu.survey.low_fill import describe_low_fill
+from feitian_sim.pangu.risk.low_fill import describe_low_fill
 from feitian_sim.runtime.lint import LintContext
 
 #: Differences of fill (ratio) up to this get no warning.

@@ -8,8 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.assessment.rows import format_label, list_cells
-from feitian_sim.experiments.assessment.table import Column, DesignTable, read_table
+from feitian_sim.experiments.planning.table.rows import format_label, list_cells
+from feitian_sim.experiments.planning.table.table import Column, DesignTable, read_table
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.experiments.runs.run_folder import run_folder

@@ -7,9 +7,9 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
+from feitian_sim.experiments.planning.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.experiments.results.summary import read_measured_value

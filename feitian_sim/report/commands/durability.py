@@ -7,10 +7,10 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.assessment.rows import PREFIX, WITHOUT_RACKS, find_row
-from feitian_sim.experiments.assessment.table import read_table
-from feitian_sim.experiments.durability.study import COST, Durability
-from feitian_sim.experiments.losses.figures import describe_methods, format_method
+from feitian_sim.experiments.planning.commands.durability import COST, Durability
+from feitian_sim.experiments.planning.risk.figures import describe_methods, format_method
+from feitian_sim.experiments.planning.table.rows import PREFIX, WITHOUT_RACKS, find_row
+from feitian_sim.experiments.planning.table.table import read_table
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import Point

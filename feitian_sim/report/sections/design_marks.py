@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from feitian_sim.experiments.assessment.choice import is_tie
-from feitian_sim.experiments.assessment.model import RepairOutcome, Room
-from feitian_sim.experiments.assessment.rows import UNTIL_FULL, find_row, is_design_row, list_contenders, split_row_name
-from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
+from feitian_sim.experiments.planning.model import RepairOutcome, Room
+from feitian_sim.experiments.planning.table.choice import is_tie
+from feitian_sim.experiments.planning.table.rows import (
+    UNTIL_FULL,
+    find_row,
+    is_design_row,
+    list_contenders,
+    split_row_name,
+)
+from feitian_sim.experiments.planning.table.table import Cell, Column, DesignTable
 from feitian_sim.report.model import Mark
 
 CAPACITY_ROWS = ("design.capacity_bytes", "design.usable_bytes")

@@ -6,8 +6,8 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Section
-from feitian_sim.experiments.assessment.rows import (
+from feitian_sim.experiments.planning.model import RepairOutcome, Room, Section
+from feitian_sim.experiments.planning.table.rows import (
     COST_ROWS,
     PREFIX,
     SWITCH,
@@ -18,7 +18,7 @@ from feitian_sim.experiments.assessment.rows import (
     is_design_row,
     split_row_name,
 )
-from feitian_sim.experiments.assessment.table import Cell, DesignTable, RowDefinition
+from feitian_sim.experiments.planning.table.table import Cell, DesignTable, RowDefinition
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
 
-from feitian_sim.experiments.assessment.model import BurstRisk, Movement, Survey
-from feitian_sim.experiments.assessment.table import DesignTable
+from feitian_sim.experiments.planning.model import BurstRisk, Movement, Survey
+from feitian_sim.experiments.planning.table.table import DesignTable
 from feitian_sim.kernel.number_format import (
     PROBABILITY,
     format_labelled,

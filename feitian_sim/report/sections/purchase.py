@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from feitian_sim.experiments.assessment.rows import UNTIL_FULL, USABLE, format_label
-from feitian_sim.experiments.assessment.table import Column, DesignTable
+from feitian_sim.experiments.planning.table.rows import UNTIL_FULL, USABLE, format_label
+from feitian_sim.experiments.planning.table.table import Column, DesignTable
 from feitian_sim.kernel.measures.phrases import capitalize, join_words
 from feitian_sim.kernel.number_format import DOLLARS, MONTHS, format_number, format_quantity, pluralize
 from feitian_sim.report.model import Cell, Heading, Mark, Row, Table, Tile
@@ -49,7 +49,7 @@ def list_decision_tiles(table: DesignTable, today: datetime | None) -> list[Tile
 
 def tabulate_differences(table: DesignTable) -> Table:
     """Return the table of designs without the rows that are equal in all columns, unless they miss a requirement."""
-    from feitian_sim.experiments.assessment.room import describe_limit
+    from feitian_sim.experiments.planning.capacity.room import describe_limit
 
     whole = tabulate_designs(table)
     assessed = [number for number, column in enumerate(table.columns, 1) if column.assessments]

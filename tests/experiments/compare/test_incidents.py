@@ -11,17 +11,17 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.study import start
-from feitian_sim.experiments.assessment import observed
-from feitian_sim.experiments.assessment import study as assessment_study
-from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-from feitian_sim.experiments.assessment.clients import measure_clients
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.growth import derive_growth, measure_growth
-from feitian_sim.experiments.assessment.model import Clients, RepairOutcome
-from feitian_sim.experiments.assessment.observed import list_run_settings, reload
-from feitian_sim.experiments.assessment.request_budget import choose_request_budget
-from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.planning.commands import assess as assessment_study
+from feitian_sim.experiments.planning.commands.assess import Assess
+from feitian_sim.experiments.planning.design import observed
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.design.observed import list_run_settings, reload
+from feitian_sim.experiments.planning.design.request_budget import choose_request_budget
+from feitian_sim.experiments.planning.model import Clients, RepairOutcome
+from feitian_sim.experiments.planning.repairs.added_rack import derive_growth, measure_growth
+from feitian_sim.experiments.planning.repairs.clients import measure_clients
+from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, parse_incidents
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution

@@ -12,12 +12,12 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment.assess import assess
-from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Section
-from feitian_sim.experiments.assessment.rows import list_cells
-from feitian_sim.experiments.assessment.table import Cell
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.model import Section
+from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
+from feitian_sim.experiments.planning.table.assess import assess
+from feitian_sim.experiments.planning.table.rows import list_cells
+from feitian_sim.experiments.planning.table.table import Cell
 from feitian_sim.experiments.studies.incidents import create_loss, parse_incidents
 from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.fault import Target

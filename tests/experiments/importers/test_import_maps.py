@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.imported import Imported
+from feitian_sim.experiments.planning.model import RepairOutcome
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.crush.map_file import read_map_file
 from feitian_sim.scenario import build, load

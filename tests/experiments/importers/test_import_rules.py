@@ -11,12 +11,12 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment.assess import assess
-from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Room, Section
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.model import Room, Section
+from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
+from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.pangu.redundancy import parse_redundancy
 from feitian_sim.scenario import load
 from tests.experiments.importers.test_import_clusters import report

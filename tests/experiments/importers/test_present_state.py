@@ -211,7 +211,7 @@ def test_an_import_assesses_nothing_and_names_the_command_that_does(tmp_path: Pa
     (tmp_path / "dump").write_text(json.dumps(report()))
     program = (
         "import sys; from feitian_sim.cli.main import invoke; invoke(['import', 'ceph', 'dump']);"
-        "sys.exit('feitian_sim.experiments.assessment.assess' in sys.modules)"
+        "sys.exit('feitian_sim.experiments.planning.table.assess' in sys.modules)"
     )
     done = subprocess.run([sys.executable, "-c", program], cwd=tmp_path, capture_output=True, text=True, check=True)
     assert done.stderr.endswith("Next: feitian assess scenario.yaml --quick\n")

@@ -12,13 +12,13 @@ import numpy as np
 import pytest
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Room
-from feitian_sim.experiments.assessment.room import measure_room
-from feitian_sim.experiments.assessment.survival import measure_survival
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
 from feitian_sim.experiments.importers.kubernetes import import_kubernetes
+from feitian_sim.experiments.planning.capacity.room import measure_room
+from feitian_sim.experiments.planning.capacity.survival import measure_survival
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.model import Room
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.crush.upmaps import Constraints, measure_deviation
 from feitian_sim.scenario import load

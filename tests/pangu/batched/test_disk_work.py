@@ -7,8 +7,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.observed import observe
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.design.observed import observe
 from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.pangu.batched.loads.mean_load import QUEUE_NS, MeanLoad
 from feitian_sim.pangu.batched.loads.request_loads import estimate_disk_work

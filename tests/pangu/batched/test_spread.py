@@ -9,8 +9,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.losses.estimator import LossEstimator, run_figures
-from feitian_sim.experiments.losses.figures import compute_loss_figures
+from feitian_sim.experiments.planning.risk.estimator import LossEstimator, run_figures
+from feitian_sim.experiments.planning.risk.figures import compute_loss_figures
 from feitian_sim.pangu.batched.facts import Unavailable
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text

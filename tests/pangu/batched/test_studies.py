@@ -18,7 +18,7 @@ from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.runs.executors import InProcessEngine, choose_next_task
 from feitian_sim.experiments.studies.study import build_study
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
-from feitian_sim.pangu.survey.domain_losses import assess_domain_losses
+from feitian_sim.pangu.risk.domain_losses import assess_domain_losses
 from feitian_sim.report.commands.compare import describe_comparison
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text

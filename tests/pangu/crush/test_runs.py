@@ -9,7 +9,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.placement.spread import constrain_policy
-from feitian_sim.pangu.survey.measures import compute_moved_ratio
+from feitian_sim.pangu.risk.measures import compute_moved_ratio
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.testing.placement import cluster

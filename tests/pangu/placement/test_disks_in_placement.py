@@ -16,7 +16,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import Rankings, hash_pairs
 from feitian_sim.pangu.placement.policy import mask_all_distinct
 from feitian_sim.pangu.placement.spread import SpreadRule, constrain_policy
-from feitian_sim.pangu.survey.measures import compute_moved_ratio
+from feitian_sim.pangu.risk.measures import compute_moved_ratio
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import Loaded, build, load, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns

@@ -5,7 +5,7 @@ from collections import Counter
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement import create_placement_policy
 from feitian_sim.pangu.rebalance.rebalancer import keeps_rule

@@ -7,7 +7,7 @@ import pickle
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario.load import Loaded, load_text

@@ -15,7 +15,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.survey.measures import Movement, estimate_usd_per_year
+from feitian_sim.pangu.risk.measures import Movement, estimate_usd_per_year
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import survey_of
 

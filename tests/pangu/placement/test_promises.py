@@ -10,7 +10,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.spread import with_spread
-from feitian_sim.pangu.survey.survey import make_layout
+from feitian_sim.pangu.risk.survey import make_layout
 from feitian_sim.testing.placement import cluster
 
 PAGE = Path(__file__).parents[3] / "docs/how-to/spread-rules.md"

@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.growth import measure_growth
+from feitian_sim.experiments.planning.design.design import Design
+from feitian_sim.experiments.planning.repairs.added_rack import measure_growth
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.pangu import dataset

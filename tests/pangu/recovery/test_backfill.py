@@ -8,11 +8,11 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import MIB, Simulation
-from feitian_sim.pangu.durability.incidents import Episode, _share_in_batches
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.recovery import backfill
+from feitian_sim.pangu.risk.incidents import Episode, _share_in_batches
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support.paths import TEST_DATA

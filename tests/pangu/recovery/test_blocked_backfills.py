@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.experiments.assessment.model import RepairOutcome
+from feitian_sim.experiments.planning.model import RepairOutcome
 from feitian_sim.kernel import MINUTE
 from feitian_sim.pangu.facts.core import ChunkStatus
 from feitian_sim.pangu.facts.stripes import StripeStatus

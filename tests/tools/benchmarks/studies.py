@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from time import monotonic, process_time
 
-from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.layout import survey_layout
-from feitian_sim.experiments.assessment.survival import measure_survival
+from feitian_sim.experiments.planning.capacity.survey import survey_layout
+from feitian_sim.experiments.planning.capacity.survival import measure_survival
+from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.scenario.load import load_text
 from tests.support.studies import assess, sweep

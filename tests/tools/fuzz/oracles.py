@@ -24,8 +24,8 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
-from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.pangu.lint.rules import estimate_chunk_count
+from feitian_sim.pangu.risk.cycles import _Sampler
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.platform.wiring import Platform, RunResult

@@ -14,7 +14,7 @@ from feitian_sim.experiments.answer.triggers import list_fault_windows
 from feitian_sim.kernel.jit.compiled import set_compile_mode
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.batched.copies import loop
-from feitian_sim.pangu.durability.cycles import _Sampler
+from feitian_sim.pangu.risk.cycles import _Sampler
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.support.timing import HANG_TIMEOUT_S, FakeClock
 from tests.tools.fuzz import oracles
@@ -196,4 +196,4 @@ def test_long_failure_biasing_is_abandoned_and_a_stuck_batch_is_found(clock: Fak
     monkeypatch.setattr(_Sampler, "run", slow_sample)
     assert evaluate(case) == Verdict("abandoned")
     monkeypatch.setattr(_Sampler, "_advance", lambda *_: _loop_of_code(None))
-    assert evaluate(case).cause == "no progress in pangu/durability/cycles.py"
+    assert evaluate(case).cause == "no progress in pangu/risk/cycles.py"

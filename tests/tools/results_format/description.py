@@ -19,7 +19,7 @@ from pydantic import TypeAdapter
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.assessment.table import DesignTable
+from feitian_sim.experiments.planning.table.table import DesignTable
 from feitian_sim.experiments.results.utilisation import RunUtilisation
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.kernel.facts import Fact

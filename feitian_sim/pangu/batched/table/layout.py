@@ -29,7 +29,7 @@ from feitian_sim.pangu.placement.node_group import NodeGroupPlacement
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy
-from feitian_sim.pangu.survey import layout as surveyed_layout
+from feitian_sim.pangu.risk import layout as surveyed_layout
 
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20

@@ -11,9 +11,9 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, NullFormatter
 
-from feitian_sim.experiments.assessment.model import Missing, UnitLoss
-from feitian_sim.experiments.assessment.rows import UNTIL_FULL, USABLE
-from feitian_sim.experiments.assessment.table import Column, DesignTable
+from feitian_sim.experiments.planning.model import Missing, UnitLoss
+from feitian_sim.experiments.planning.table.rows import UNTIL_FULL, USABLE
+from feitian_sim.experiments.planning.table.table import Column, DesignTable
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import MONTHS, format_probability, format_quantity

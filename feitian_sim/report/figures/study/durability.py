@@ -13,7 +13,7 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullFormatter
 
-from feitian_sim.experiments.losses.figures import format_method
+from feitian_sim.experiments.planning.risk.figures import format_method
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.kernel.number_format import format_probability
 from feitian_sim.report.data.series import Series

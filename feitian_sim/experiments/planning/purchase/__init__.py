@@ -1,0 +1,1 @@
+"""The smallest purchase with which a design holds the data of a later day."""
