@@ -4,8 +4,6 @@ The source folder is the repository, not docs/. So relative links to the README,
 the same built and unbuilt, and no file is copied. The README is the start page.
 """
 
-from __future__ import annotations
-
 import html
 import re
 import shutil

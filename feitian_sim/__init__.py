@@ -48,8 +48,6 @@ or written. Those that take a scenario execute the code that it names, and print
 Names are imported on first use, so importing this package imports no large library.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Simulations share state of their process: the random generator, the SQL engine, 
 settings and the module path. They are pure Python, so running them in several threads would gain no speed either.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import threading  # noqa: TID251 (it keeps threads out of a simulation)

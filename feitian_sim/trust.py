@@ -11,8 +11,6 @@ replay a results folder that names code::
 This module imports only the standard library, so that ``feitian --help`` stays fast.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Fixtures that every test may use, and where published traces are looked for."""
 
-from __future__ import annotations
-
 import atexit
 import gc
 import os

@@ -1,7 +1,5 @@
 """Write the generated pages and the schema of scenarios, and print the files that changed: ``make generate``."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

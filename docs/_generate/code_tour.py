@@ -8,8 +8,6 @@ The template is Markdown with three kinds of directive:
 - ``::: transcripts`` lists the transcripts of Paxos.
 """
 
-from __future__ import annotations
-
 import ast
 import glob
 import io

@@ -1,7 +1,5 @@
 """The reference of commands, from their help texts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import click

@@ -1,7 +1,5 @@
 """The reference page of the table of designs, from the definitions of its rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.experiments.planning.table.rows import find_section
@@ -45,8 +43,8 @@ repair throttle: while all slots are busy, copies go to the machines with a free
 No value depends on the other candidates, nor does meeting a requirement. Only the data to move depends on which design is
 the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.
 
-The time until full needs `pangu.dataset.growth`. With that key, all designs hold today's bytes, even if the scenario states
-a fill. The rows of a purchase need [`--buy-for`](../how-to/plan-a-purchase.md).""",
+The time until full needs `pangu.dataset.growth`. With that key, all designs hold today's bytes, even if the scenario
+states a fill. The rows of a purchase need [`--buy-for`](../how-to/plan-a-purchase.md).""",
     "Durability": """\
 The probability and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each
 probability. They are for the layout as placed. Repairs can scatter copysets, which raises the probability of data loss

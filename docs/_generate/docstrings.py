@@ -3,8 +3,6 @@
 Signatures come from the source text, so they are as written, and the same under every version of Python.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

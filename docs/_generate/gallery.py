@@ -1,7 +1,5 @@
 """The gallery: each shipped example with its question, its commands and its showcase figure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The glossary, from the terms that ``feitian explain`` knows."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from feitian_sim.scenario.reference.labels import Term, read_glossary

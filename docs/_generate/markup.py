@@ -1,7 +1,5 @@
 """Markdown from the plain text of descriptions."""
 
-from __future__ import annotations
-
 import re
 
 

@@ -1,10 +1,9 @@
 """Reference pages of the Python API, the components, and the types in the annotations of plug-ins."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys
+from annotationlib import Format, get_annotations
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
@@ -55,7 +54,7 @@ def _list_mentioned(cls: type, members: Iterable[str]) -> Iterator[type]:
         member: Any = inspect.getattr_static(cls, name, None)
         member = member.func if isinstance(member, cached_property) else getattr(member, "fget", member)
         owner = member if inspect.isfunction(member) else cls
-        hints = inspect.get_annotations(owner)
+        hints = get_annotations(owner, format=Format.STRING)
         for word in re.findall(r"\w+", str(hints.get(name) if owner is cls else list(hints.values()))):
             value = getattr(sys.modules[owner.__module__], word, None)
             if isinstance(value, type) and value.__module__.startswith("feitian_sim."):
@@ -79,14 +78,19 @@ def list_received_types() -> list[type]:
     pending = [
         mentioned
         for cls, members in documented.items()
-        for mentioned in _list_mentioned(cls, members or _list_public([*vars(cls), *inspect.get_annotations(cls)]))
+        for mentioned in _list_mentioned(
+            cls, members or _list_public([*vars(cls), *get_annotations(cls, format=Format.STRING)])
+        )
     ]
     received: list[type] = []
     while pending:
         cls = pending.pop()
         if cls not in documented and cls not in received and not issubclass(cls, BaseModel):
             received.append(cls)
-            members = [*inspect.get_annotations(cls), *(vars(cls) if getattr(cls, "_is_protocol", False) else ())]
+            members = [
+                *get_annotations(cls, format=Format.STRING),
+                *(vars(cls) if getattr(cls, "_is_protocol", False) else ()),
+            ]
             pending += _list_mentioned(cls, _list_public(members))
     return sorted(received, key=lambda cls: (cls.__module__, cls.__name__))
 

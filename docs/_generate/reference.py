@@ -1,7 +1,5 @@
 """Reference pages from the functions behind ``feitian explain`` and ``feitian list``."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

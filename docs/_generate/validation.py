@@ -1,7 +1,5 @@
 """The validation page, from ``results/reference/validation.csv`` and the validation scenarios. Nothing is simulated."""
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Iterable, Sequence

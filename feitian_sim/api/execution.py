@@ -1,7 +1,5 @@
 """How a study is executed, for the Python API and the command alike. It imports no large library."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

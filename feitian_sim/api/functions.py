@@ -1,7 +1,5 @@
 """The functions of the Python API. :mod:`feitian_sim` describes the parameters that they share."""
 
-from __future__ import annotations
-
 import math
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Converts the arguments of the Python API to those of the commands: plain data, and text in the syntax of ``--set``."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import math

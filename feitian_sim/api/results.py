@@ -1,7 +1,5 @@
 """The results that the Python API returns. Each prints, and displays in Jupyter, with its answer first."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import asdict
 from functools import cached_property

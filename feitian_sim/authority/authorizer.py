@@ -8,8 +8,6 @@ A server compares the validity period of a capability with its own machine's wal
 writes these times in true time: its clock is the reference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache, partial
 from typing import Any

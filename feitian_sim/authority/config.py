@@ -1,7 +1,5 @@
 """Zhongkui's scenario configuration: the lifetime of capabilities and the cost of checking them."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

@@ -5,8 +5,6 @@ in the past. Key seeds come from the simulation's keyed streams, so a subject ha
 default a user of the cell has full access to the cell's files, services and tables (N4).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from functools import cached_property, lru_cache, partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Facts of Zhongkui: allowed and denied calls, keys, capabilities and revocations."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """Messages of the authority: requests, replies, and the key and revocation updates sent to machines."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kuafu import Need

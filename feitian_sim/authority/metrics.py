@@ -1,7 +1,5 @@
 """Metrics of Zhongkui, computed from its facts."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Metric, total
 from feitian_sim.runtime.leaderless import Leadership
 

@@ -6,8 +6,6 @@ asks each authority server by its address. The renewal time is jittered per subj
 are not renewed together.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from feitian_sim.authority.authorizer import Authorizer

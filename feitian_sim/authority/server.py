@@ -9,8 +9,6 @@ An election needs valid capabilities for Nuwa's servers and for the candidates' 
 leads, a server that cannot reach Nuwa renews them, and no others, so that the cell can recover.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The authority's durable state: its keys and revocations, stored in Nuwa as one small file."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from feitian_sim.zhongkui import Keyring, Revocations, SigningKey

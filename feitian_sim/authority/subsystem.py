@@ -1,7 +1,5 @@
 """Registers Zhongkui's authority as a subsystem, which runs in every scenario that has Nuwa."""
 
-from __future__ import annotations
-
 from feitian_sim.authority import metrics
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.loads.config import KeyRotationLoad

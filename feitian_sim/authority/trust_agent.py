@@ -6,8 +6,6 @@ with that key. Such a machine also rejects Nuwa's notice of a new authority lead
 reply, the agent queries each authority server. The agent's state is on disk and survives restarts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from feitian_sim.authority.authorizer import Authorizer

@@ -1,7 +1,5 @@
 """Deploys Zhongkui in a data centre: the authority's servers, and an agent on each machine."""
 
-from __future__ import annotations
-
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer

@@ -4,8 +4,6 @@ The invariants stop the run at the first violation. At the end of the run they d
 are checked against reference models.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 

@@ -1,7 +1,5 @@
 """Linearizability of client histories, checked at the end of the run."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from typing import Any, ClassVar

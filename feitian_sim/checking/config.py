@@ -1,7 +1,5 @@
 """The ``check`` section of a scenario: invariants to check, faults to survive, and recovery deadlines."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Any, Literal
 

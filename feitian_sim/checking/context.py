@@ -1,7 +1,5 @@
 """The argument of a subsystem's ``invariants(context)`` function."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.liveness import Recoverable

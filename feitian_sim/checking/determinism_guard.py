@@ -6,8 +6,6 @@ of two runs. Names bound by ``from time import time`` are replaced in the platfo
 ``datetime`` cannot be replaced; the linter bans them.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from _thread import get_ident

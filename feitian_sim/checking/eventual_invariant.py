@@ -5,8 +5,6 @@ inspection for the whole time bound, so a restarting process or a moving partiti
 work includes its progress in the condition's key, so each step starts a new condition.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterator
 from typing import ClassVar, NamedTuple

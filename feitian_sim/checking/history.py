@@ -10,8 +10,6 @@ A history is split into parts that are checked separately, since linearizability
 operation ``multi`` touches together are in one part.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum
 from typing import Final, Literal, NamedTuple

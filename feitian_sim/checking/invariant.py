@@ -5,8 +5,6 @@ invariant that was never evaluated proves nothing. It reports a violation with :
 violations that it waives with :meth:`Invariant.excuse`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass

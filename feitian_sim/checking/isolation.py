@@ -14,8 +14,6 @@ G2-item   a cycle with several anti-dependencies, such as write skew
 A cycle that needs the order in real time (rt) violates only strict serializability, and has the suffix ``-realtime``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple

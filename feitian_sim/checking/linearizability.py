@@ -34,8 +34,6 @@ The cost depends on the number of choices, not on the length of the history. Kee
 and its operations of unknown outcome, each of which stays possible for ever, to some dozens; use many keys.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Machines outside the core stay as they are. If too many members lose their disks
 is not required. That case is determined from the disk losses, independently of the protocol.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Memberships of replicated logs over time, for invariants that count quorums."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.checking import protocols

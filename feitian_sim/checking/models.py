@@ -13,8 +13,6 @@ does not justify is as illegal as a wrong value.
 :class:`Register` is for users' loads, and has the simpler form of their own models (:mod:`.user_models`).
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterable
 from enum import Enum

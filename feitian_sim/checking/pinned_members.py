@@ -1,7 +1,5 @@
 """Which databases no protocol can serve, because the local disk of a member is lost or its host stays faulty."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from feitian_sim.checking import protocols

@@ -4,8 +4,6 @@ A check that finds nothing proves little if no seed ever had two leaders at once
 happened in a run. Probes that no seed has hit are reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 

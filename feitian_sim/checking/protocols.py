@@ -3,8 +3,6 @@
 A protocol that only one module outside this package needs is defined in that module.
 """
 
-from __future__ import annotations
-
 from typing import Protocol
 
 

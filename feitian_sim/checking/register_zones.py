@@ -10,8 +10,6 @@ is called, no two forward zones overlap and no forward zone contains a backward 
 A search of all orders may need millions of steps for this, if writes return no versions and no order fits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple

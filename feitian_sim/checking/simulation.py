@@ -1,7 +1,5 @@
 """Invariants of every simulation: time advances, dead processes do nothing, operations end once."""
 
-from __future__ import annotations
-
 from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.kernel import Fact

@@ -1,7 +1,5 @@
 """``feitian check``: runs a scenario under random faults with many seeds, and shrinks failures to a scenario."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 

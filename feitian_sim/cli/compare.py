@@ -1,7 +1,5 @@
 """``feitian compare``: compares scenario variants on the same random numbers, in a table and figures."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

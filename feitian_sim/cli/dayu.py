@@ -1,7 +1,5 @@
 """``feitian dayu``: plans and executes the rollouts of a scenario, automatically or step by step."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """``feitian diff``: finds the first event that differs between two runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """``feitian doctor``: checks the environment."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from pathlib import Path
 

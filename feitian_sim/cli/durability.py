@@ -1,7 +1,5 @@
 """``feitian durability``: compares policies and erasure codes by their risks of loss and their repair traffic."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Error handler: turns an error into a message and an exit code; the only place where the command catches errors."""
 
-from __future__ import annotations
-
 import platform
 import sys
 import traceback

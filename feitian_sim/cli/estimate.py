@@ -1,7 +1,5 @@
 """``feitian estimate``: predicts CPU time and memory."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``feitian explore``: writes an interactive viewer for a run as one HTML file, and opens it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from math import inf

@@ -1,7 +1,5 @@
 """``feitian export``: writes results in formats of other tools."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from pathlib import Path
 

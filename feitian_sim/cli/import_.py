@@ -1,7 +1,5 @@
 """``feitian import``: writes a scenario from the output of another system's tools."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

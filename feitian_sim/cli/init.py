@@ -1,7 +1,5 @@
 """``feitian init``: copies a template or an example, with the files that it needs."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import TYPE_CHECKING

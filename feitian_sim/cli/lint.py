@@ -1,7 +1,5 @@
 """``feitian lint`` and ``feitian show``: check or resolve scenario files without running them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Entry point of the command: a group of subcommands, each imported only when it is used."""
 
-from __future__ import annotations
-
 import atexit
 import gc
 import os

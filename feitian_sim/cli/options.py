@@ -1,7 +1,5 @@
 """The options that several commands share, each defined once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

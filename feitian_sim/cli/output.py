@@ -1,7 +1,5 @@
 """Output of the command: tables and JSON on stdout, messages on stderr."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

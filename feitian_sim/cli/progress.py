@@ -1,7 +1,5 @@
 """Progress display on stderr: a status line on a terminal, periodic lines otherwise, nothing with --quiet."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext

@@ -1,7 +1,5 @@
 """``feitian list``, ``explain`` and ``schema``: reference documentation generated from config models."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import click

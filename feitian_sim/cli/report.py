@@ -1,7 +1,5 @@
 """``feitian report``: draws the figures and the HTML report of existing results."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING

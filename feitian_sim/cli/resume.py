@@ -1,7 +1,5 @@
 """``feitian resume`` and ``feitian status``: continue or inspect an unfinished study."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """``feitian run``: runs a scenario and writes its results."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

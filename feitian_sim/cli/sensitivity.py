@@ -1,7 +1,5 @@
 """``feitian sensitivity``: finds the settings on which a result rests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

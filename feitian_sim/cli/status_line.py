@@ -4,8 +4,6 @@ A thread draws the line, so the line also moves while the main thread compiles o
 simulation, and no process is forked from this one: workers come from a fork server.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import sys

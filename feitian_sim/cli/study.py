@@ -1,7 +1,5 @@
 """What the commands that run a study share: the request from the options, the execution, and the printed result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import replace

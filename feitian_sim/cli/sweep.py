@@ -1,7 +1,5 @@
 """``feitian sweep``: runs a scenario with every combination of the swept parameter values."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Handles untrusted input: terminal control characters in text, and damaged results folders."""
 
-from __future__ import annotations
-
 import io
 import os
 import re

@@ -1,7 +1,5 @@
 """``feitian validate``: compares simulated results with published ones."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from dataclasses import asdict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``feitian verify``: repeats the runs of a results folder and compares their digests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The version of this package, for ``feitian --version`` and bug reports."""
 
-from __future__ import annotations
-
 
 def format_version() -> str:
     """Return the package name and version, such as ``feitian-sim 0.1.0``."""

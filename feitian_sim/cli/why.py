@@ -1,7 +1,5 @@
 """``feitian why``: prints the causal chain of an event in a finished run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ It calls the last known leader and follows its redirect. Without a redirect, it 
 one at a time, so they reach the database in the order in which they were issued.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Dayu's scenario configuration: its servers, the releases, and the rollout strategy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Annotated, Literal
 

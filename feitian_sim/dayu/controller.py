@@ -6,8 +6,6 @@ desired versions: one role at a time, with retries when it does not answer. Mach
 when they return.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

@@ -4,8 +4,6 @@ It is the state machine of a replicated log (:class:`feitian_sim.replog.StateMac
 the same result on every server. It stores only differences from the initial state, since most machines never change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from copy import copy
 from dataclasses import dataclass, replace

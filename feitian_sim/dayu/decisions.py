@@ -1,7 +1,5 @@
 """Dayu's decisions in the summary of a run: restarts that waited, rollouts that were aborted, skipped machines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

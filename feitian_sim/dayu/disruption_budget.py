@@ -4,8 +4,6 @@ Rollout batches already respect these limits. The budget is needed because a mac
 returns, which may be in the middle of a batch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.dayu.plan import parse_rack

@@ -1,7 +1,5 @@
 """Facts of Dayu: rollouts, their health gates, and the versions installed on each machine."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -8,8 +8,6 @@ The absence of alarms is not enough: a gate opens only on evidence that the batc
 a cluster without Shennong, the gate checks only that the processes are serving.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Literal

@@ -3,8 +3,6 @@
 Controllers do not emit these facts, because a controller may die between committing a change and reporting it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.dayu.database import Database

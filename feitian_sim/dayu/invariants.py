@@ -4,8 +4,6 @@ They check the versions with which processes really start (``hardware.process_st
 them. Of Dayu itself they know only the commands and the scenario's rollout strategy.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig

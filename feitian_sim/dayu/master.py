@@ -4,8 +4,6 @@ The database has its own replicated log and needs no other service, since it dep
 once it has reached the reader's revision, so reads are monotonic.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Messages of Dayu. Each docstring names sender and receiver."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.kernel import record

@@ -1,7 +1,5 @@
 """Metrics of Dayu: how long rollouts take, how far a bad version gets, and how long processes are down for them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import floor, inf, log2
 from typing import Any

@@ -6,8 +6,6 @@ it. Each subsystem is driven through its own admin client. All commands are idem
 them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from typing import Protocol

@@ -7,8 +7,6 @@ marks the new version as installed, and starts it. The command is answered when 
 The installed version is recorded on disk. If the machine or the daemon dies before that, the old version starts again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial

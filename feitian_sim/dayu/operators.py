@@ -4,8 +4,6 @@ The clients are created on first use, since most rollouts add or remove no machi
 which the master itself does not have.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from functools import cached_property, partial
 

@@ -7,8 +7,6 @@ time. Any other role is restarted in batches, each limited to one rack and to a 
 gate follows each batch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 

@@ -1,7 +1,5 @@
 """The ports of Dayu's processes, and the role names that fault injection uses to target them."""
 
-from __future__ import annotations
-
 MASTER_PORT = 7700
 #: Of the operators inside a master.
 MOVES_PORT = 7701

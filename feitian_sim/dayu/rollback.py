@@ -3,8 +3,6 @@
 :mod:`.gates` finds the problems, and :mod:`.controller` carries out the decision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

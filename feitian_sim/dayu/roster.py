@@ -4,8 +4,6 @@ Each read returns the cached list and starts a refresh. The request carries the 
 monotonic, whichever master answers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

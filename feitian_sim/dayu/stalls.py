@@ -1,7 +1,5 @@
 """Detects rollouts that were still blocked when the run ended: at a health gate, or by servers that are down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Declaration of the subsystem Dayu."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, SOURCE_ROLE

@@ -4,8 +4,6 @@ Dayu is built last, so it can discover all platform processes on their machines.
 database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property, partial
 

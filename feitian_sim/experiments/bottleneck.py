@@ -1,7 +1,5 @@
 """Names what repair waited for from mean metrics, for ``durability``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import itemgetter

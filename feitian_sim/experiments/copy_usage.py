@@ -1,7 +1,5 @@
 """What was in use during Pangu's repair, drains and rebalancing, and what these waited for."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Checks of the environment: versions, folders, disk space, numba's cache, traces, fonts."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """The table of the kinds of study, and what needs it: recognising a results folder, and reading its request."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What was in use while the loads of a run were active, from what the subsystems declare."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Activity, Remark, Usage, select_used

@@ -1,7 +1,5 @@
 """The numeric settings of a scenario: their values, directions and sources, and the options that scale them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Finds the scenarios that are distributed with the package, and the files that each needs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

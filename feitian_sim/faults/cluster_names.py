@@ -4,8 +4,6 @@ Pure: computed from the cluster's configuration before anything is built, so tha
 rejected when the scenario is read. The names equal those of the hardware's parts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase

@@ -3,8 +3,6 @@
 The ids of the kinds are part of the scenario format.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, get_args
 

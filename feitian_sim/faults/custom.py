@@ -1,7 +1,5 @@
 """Faults that users write, named in a scenario as ``kind: file.py:Class``."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from typing import ClassVar
 

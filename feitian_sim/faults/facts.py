@@ -1,7 +1,5 @@
 """Facts about faults: their injections and ends, their effects on single messages, and failure trace rows."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -3,8 +3,6 @@
 The trigger is ``at``, ``every``, ``rate``, ``distribution``, ``trace`` or ``when``.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """The context that faults act on: the simulated hardware, its processes, and the active fault effects."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial

@@ -5,8 +5,6 @@ keyed by fault, machine pair and link, so it depends on no other message. Each e
 as a message and an effect, and a run with exactly that list reproduces the random run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Metrics of the faults themselves: how many took effect, and what became of the rows of failure traces."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning

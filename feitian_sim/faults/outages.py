@@ -1,7 +1,5 @@
 """Which failure domains the faults and drains of a scenario can take out of service, judged before the run."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ A machine that two faults hold down comes up when the last fault ends. The facto
 multiply until one of the faults ends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 

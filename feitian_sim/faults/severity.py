@@ -5,8 +5,6 @@ and 4 as between 10 and 20. Real slowdowns spread over orders of magnitude (Guna
 2018), and a uniform sample would nearly always be severe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

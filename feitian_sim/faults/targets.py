@@ -6,8 +6,6 @@ and lists the names that exist. It also rejects a target that matches several na
 would surprise one reader in two.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from difflib import get_close_matches

@@ -6,8 +6,6 @@ per disk-year of working disks. With ``correlated``, all targets share one proce
 are keyed by (fault, target, purpose, n), so injection times and targets are independent of the policies under test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.faults.fault import Fault

@@ -4,8 +4,6 @@ Facts do not say which process emitted them, and tracking the running process wo
 called by the code that emits the fact, so the emitter is read from the call stack, and only when a trigger fires.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable, Iterator, Sequence

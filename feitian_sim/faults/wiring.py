@@ -1,7 +1,5 @@
 """Schedules the faults of a scenario: a trigger becomes timers, and an injection becomes facts and effects."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace

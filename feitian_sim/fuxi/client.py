@@ -4,8 +4,6 @@ Each call is retried until a FuxiMaster answers it, also after a failover. The c
 submission is idempotent. The ``done`` callback gets the answer, or the reason if the request was rejected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

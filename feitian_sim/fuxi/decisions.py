@@ -1,7 +1,5 @@
 """Fuxi's decisions in the summary of a run: preemptions, evictions and disabled machines."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

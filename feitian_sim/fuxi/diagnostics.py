@@ -1,7 +1,5 @@
 """What the reader of a run must know about Fuxi, in either model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.limitations import LIMITATIONS

@@ -4,8 +4,6 @@ Canonical facts are few: several per application, and none for a machine unless 
 the millions, so their facts are marked ``detail``: they are created only if something subscribes to them.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """The limitations of Fuxi's models that a run can detect (:mod:`feitian_sim.runtime.limitations`)."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.runtime.limitations import BUSY, Limitation, weigh_delay
 from feitian_sim.runtime.measured_run import MeasuredRun

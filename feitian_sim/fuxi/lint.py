@@ -1,7 +1,5 @@
 """Checks of the section ``fuxi``: machines offer resources, masters and workers fit on them, packages exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Protocol, runtime_checkable
 

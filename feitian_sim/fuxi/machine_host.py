@@ -4,8 +4,6 @@ The process table belongs to the operating system, and lasts while the machine i
 daemon represents all application masters on the machine: killing it kills them all.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.fuxi.ports import APPLICATION_ROLE

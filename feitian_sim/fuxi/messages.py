@@ -6,8 +6,6 @@ application master's process. Both are monotonic, and a process that knows a lat
 process that finds a gap requests the full state (``Registered`` with ``resync``, :class:`Hello`, :class:`Register`).
 """
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from feitian_sim.fuxi.progress import JobProgress

@@ -1,7 +1,5 @@
 """Metrics of Fuxi: jobs, resources, decisions, failovers and failures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -4,8 +4,6 @@ The operator is a client of the FuxiMaster with its own permission. Each drain i
 together with the work that blocks it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The periods of Fuxi in both models, from the sources of its metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.facts import MachineLost

@@ -4,8 +4,6 @@ A user may submit, query and stop applications; the FuxiMaster also rejects a us
 Only platform modules may send the messages between FuxiMasters, Tubos, workers and application masters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Constants: Fuxi's ports, its role names for fault targets, and its directories in Nuwa."""
 
-from __future__ import annotations
-
 from functools import cache
 
 MASTER_PORT = 7100

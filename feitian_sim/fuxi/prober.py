@@ -7,8 +7,6 @@ Probes are due at multiples of a tenth of the timeout. As with heartbeats, a pro
 elided, and no timer runs while all probes are elided. The time at which a process is given up stays the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial

@@ -6,8 +6,6 @@ takes them over. They are lost when the machine goes down. Each resource unit of
 how many exist. ``held`` is never above ``allowed + returning``; the difference is *unused*.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Callable, Container
 from dataclasses import dataclass, field

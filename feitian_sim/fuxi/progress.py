@@ -1,7 +1,5 @@
 """A job's task graph and remaining work, as its JobMaster reports them to the scheduler's fairness policy."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

@@ -8,8 +8,6 @@ another model have plenty of that. All decisions add and compare these tuples on
 beyond its capacity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Explains why a resource request is pending: what it needs, and why that is not granted. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from feitian_sim.fuxi.facts import UnitsWanted

@@ -5,8 +5,6 @@ resources is not stalled while other jobs make progress: they will end and free 
 whichever jobs end. An unfinished drain is stalled if it started long ago.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Fuxi's entry in the table of subsystems."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any
 

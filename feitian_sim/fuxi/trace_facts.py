@@ -3,8 +3,6 @@
 Resource vectors are comma-separated amounts, one per resource dimension.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.kernel import Fact, fact

@@ -4,8 +4,6 @@ The cluster starts in a steady state: at time 0 the first FuxiMaster is the lead
 without any messages being sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Mapping
 from typing import Any
 

@@ -1,8 +1,6 @@
 """Messages between application masters, Tubos and workers. Each docstring names sender and receiver; see
 :mod:`.messages`."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from feitian_sim.fuxi.messages import compute_message_bytes

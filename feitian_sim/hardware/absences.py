@@ -1,7 +1,5 @@
 """Measures for how long machines, disks and racks were out of service, so that utilisation can leave that time out."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import TYPE_CHECKING

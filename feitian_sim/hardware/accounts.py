@@ -13,8 +13,6 @@ Transfers that represent those of a whole rack (bundles of a shuffle) cross no s
 Nor are elided heartbeats: they are not sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Puts the machines of ``cluster.added`` into the racks of a cluster, however its own machines are stated."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable
 from dataclasses import replace
 from heapq import heapreplace

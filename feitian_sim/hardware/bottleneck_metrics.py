@@ -1,7 +1,5 @@
 """Metrics of the busiest resource of each type (:mod:`.utilization`). Batched runs have them only with loads."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.hardware.facts import Busiest

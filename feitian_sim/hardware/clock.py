@@ -6,8 +6,6 @@ bad oscillator) affects both. Each reading is a piecewise-linear function of sim
 is its inverse: no floats, the same everywhere. A clock without any fault shows simulated time and costs nothing.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Configuration of the hardware: how many machines, of which parts, and how they are connected."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import groupby
 from typing import Annotated, Any, Literal, Self

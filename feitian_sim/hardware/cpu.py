@@ -4,8 +4,6 @@ A job is a computation that keeps its core until it ends, such as receiving a me
 slow machine lengthens all jobs for as long as it is slow; a slow process lengthens only its own.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

@@ -14,8 +14,6 @@ A daemon runs the installed release (:mod:`.release`); a new release takes effec
 nothing is installed, so it does not start.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING

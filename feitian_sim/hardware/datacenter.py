@@ -1,7 +1,5 @@
 """Data centre: racks, machines, disks and the network, built from the scenario."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import groupby

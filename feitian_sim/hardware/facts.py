@@ -1,7 +1,5 @@
 """Facts of machines, disks and power: what really happened to the hardware, whether a process noticed it or not."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -7,8 +7,6 @@ Other data that jobs read and write passes through the same memory, and evicts t
 age. Source: Linux keeps pages that were used once on one list, and reclaims the oldest of them first.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from dataclasses import dataclass, field

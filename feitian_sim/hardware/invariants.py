@@ -3,8 +3,6 @@
 The bounds use the data-sheet values of each part and the times at which requests start and end, not the cost model.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from typing import TYPE_CHECKING, Protocol
 

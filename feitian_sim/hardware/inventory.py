@@ -5,8 +5,6 @@ equal machines. Code that depends on a machine's size reads it from the machine 
 kinds here if no machine is built yet. If the scenario names no kinds, there is a single unnamed one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Locations in a cluster, by which a scenario says where clients and first leaders run. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from difflib import get_close_matches
 from fnmatch import fnmatchcase

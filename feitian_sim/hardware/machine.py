@@ -6,8 +6,6 @@ then loses its disks' unsynced data, then its processes die, all at one instant 
 its daemons in the order in which they were registered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -7,8 +7,6 @@ those of ``cluster.machine_list.override`` win over the file. An empty cell in t
 machine's rack is unknown.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ include those running queued jobs and those allocated to application workers. Ra
 time of the sample. Aggregate transfers of a whole rack (in a shuffle) are not attributed to any NIC.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -8,8 +8,6 @@ process, as Linux does (``mm/oom_kill.c``: ``oom_badness``), and its daemon rest
 leak starts, and again when half of the time until then is over, since other processes may hold more by then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Metrics of the hardware, computed from its facts."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 

@@ -4,8 +4,6 @@ All processes of a subsystem (a *module*, such as ``pangu``) run one of its rele
 so a bad release takes only a few lines in a scenario.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import record

@@ -1,7 +1,5 @@
 """The types of resources that can limit a load, and the meters of those that software provides."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Literal, NamedTuple
 

@@ -3,8 +3,6 @@
 The loss of a zone, or of a rack, its switch or its power, then takes down as few servers as it can.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from typing import TYPE_CHECKING

@@ -5,8 +5,6 @@ freed servers take the next jobs at once (design rule 4).
 A change of speed applies at once, also to the rest of the jobs in service.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -27,8 +27,6 @@ the boundaries of pieces. A transfer that is smaller than a piece is one shorter
 share a link, all count with their mean length, weighted by rate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import chain
 from typing import TYPE_CHECKING, Annotated, Literal

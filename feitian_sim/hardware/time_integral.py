@@ -1,7 +1,5 @@
 """Time integral of a piecewise constant value, computed exactly and without events."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Simulation
 
 

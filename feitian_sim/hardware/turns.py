@@ -3,8 +3,6 @@
 Both models call these functions. The explicit one passes its objects, and the batched one its records, in compiled code.
 """
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from feitian_sim.kernel.jit.compiled import inlined

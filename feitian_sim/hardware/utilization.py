@@ -6,8 +6,6 @@ It leaves out the *pauses*, in which every load is complete or has yet to start.
 exists: hardware while it is in service, and a pool of threads or vCPUs while its process or VM lives.
 """
 
-from __future__ import annotations
-
 import math
 from array import array
 from collections import defaultdict

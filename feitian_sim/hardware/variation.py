@@ -4,8 +4,6 @@ Both slow down a server's cores and disks alike. No machine is faster than its d
 same instants on all machines, so the cost is one event per episode, and work only for the machines that change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 

@@ -1,7 +1,5 @@
 """Finds the control groups of this process, which can limit its memory and its CPU time. Source: cgroups(7)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 

@@ -4,8 +4,6 @@ Such classes are created deep inside pure logic, and again after each failover. 
 replacement up in the active simulation, and no layer in between passes it on.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from contextvars import ContextVar
 from dataclasses import dataclass, field

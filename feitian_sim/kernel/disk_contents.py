@@ -4,8 +4,6 @@ The hardware layer knows that stored data can be corrupted, but not what is stor
 gives the disk a :class:`DiskContents`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Protocol
 

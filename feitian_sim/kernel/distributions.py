@@ -6,8 +6,6 @@ uniform number (common random numbers). The quantiles are the textbook ones (Law
 8).
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from functools import cached_property
 from itertools import pairwise

@@ -5,8 +5,6 @@ codes. A :class:`ScenarioError` is a mistake of the user. A :class:`SimulatedErr
 :class:`InvariantError` is a bug of this simulator that a check found; an ``assert`` finds such a bug on the spot.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

@@ -13,8 +13,6 @@ Entries come out by (time, priority, insertion). Time and priority are one integ
 After R. Brown, Calendar queues, CACM 31(10), 1988, with Python's list sort in the place of linked lists.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from heapq import heapify, heappop, heappush
 from operator import itemgetter

@@ -5,8 +5,6 @@ the digest. The others are observations (samples, messages), built only if there
 ``int``, ``float``, ``str`` and ``bool``; the name ends with the unit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import fields
 from hashlib import blake2b

@@ -4,8 +4,6 @@ Code that has a fault reads ``fault.traits``. Invariants, metrics and reports ha
 call :func:`find_traits`. This module is in the kernel because some of that code is in layers below the faults.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum, Flag, auto

@@ -6,8 +6,6 @@ in madvise(2)). Measured with 1,000 busy machines and a heap of 1.8 GB: an eight
 happens.
 """
 
-from __future__ import annotations
-
 import ctypes
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The limits that the operating system puts on the memory of this process."""
 
-from __future__ import annotations
-
 import os
 import resource
 from contextlib import suppress

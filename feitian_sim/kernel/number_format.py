@@ -4,8 +4,6 @@ Values have three significant digits and a unit that suits their size. Bytes are
 for people and rounds; :mod:`feitian_sim.kernel.units` writes exact values that a scenario file can read back.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 

@@ -9,8 +9,6 @@ if the owner is paused, and drops it if the owner is dead. A crash is :meth:`Own
 4. The callbacks registered with :meth:`Owner.on_death` run. By these the hardware frees the owner's resources.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any

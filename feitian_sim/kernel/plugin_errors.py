@@ -1,7 +1,5 @@
 """Errors that name the place in a user's class."""
 
-from __future__ import annotations
-
 import dis
 import linecache
 from functools import lru_cache

@@ -9,8 +9,6 @@ Sources: normal quantile, Wichura, Algorithm AS 241 (PPND16), Applied Statistics
 5666 and a continued fraction, as in West, "Better approximations to cumulative normal functions", Wilmott (2005).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from functools import reduce

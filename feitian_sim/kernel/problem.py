@@ -1,7 +1,5 @@
 """A problem in a scenario, and its position in a file."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 #: Takes the place of the file name for a scenario that is given as a dict.

@@ -6,8 +6,6 @@ of the identity. The draws are numpy's counter-based Philox4x64 (Salmon et al., 
 for every numpy version; any draw can also be accessed by index.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import MutableSequence, Sequence
 from functools import lru_cache

@@ -6,8 +6,6 @@ out, after the events already queued for that time. A dedicated random stream br
 gives the same order.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from operator import itemgetter
 

@@ -8,8 +8,6 @@ Python also compiles six methods for each data class, which took a quarter of th
 compiled, when the first record of its class is made.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import MISSING, FrozenInstanceError, dataclass, fields
 from operator import attrgetter

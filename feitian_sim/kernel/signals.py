@@ -1,7 +1,5 @@
 """Deferral of Ctrl-C and SIGTERM, for code that must not be interrupted at an arbitrary point."""
 
-from __future__ import annotations
-
 import signal
 import threading  # noqa: TID251 (only the main thread has signal handlers)
 from collections.abc import Callable, Iterator

@@ -13,8 +13,6 @@ The algorithm is next-event time advance (Law, Simulation Modeling and Analysis,
 module replaces SimPy's queue and event loop, and adds plain callbacks, which are several times cheaper than a process.
 """
 
-from __future__ import annotations
-
 import gc
 import math
 from bisect import bisect_left

@@ -1,7 +1,5 @@
 """DuckDB connections for SQL from a scenario. The model and the checker both open theirs here."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

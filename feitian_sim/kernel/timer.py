@@ -5,8 +5,6 @@ tuple, the cheapest object that Python can make. A deadline is nearly always can
 :class:`Timer`, which is in the queue's entry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

@@ -4,8 +4,6 @@ A quantity in a scenario is text with a unit (``5ms``, ``64MiB``, ``10Gbit/s``);
 ends with the unit. Parsing is exact (``decimal``). Formatting chooses the largest unit that gives the same value back.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Dotted software version numbers."""
 
-from __future__ import annotations
-
 
 def parse_version(version: str) -> tuple[int, ...]:
     """Parse a version into integers for comparison, so that 1.10 is newer than 1.9."""

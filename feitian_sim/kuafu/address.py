@@ -1,7 +1,5 @@
 """Addresses (K1): ``tcp://host:port`` is a port of a machine, ``nuwa://cell/service`` a service registered in Nuwa."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from feitian_sim.kernel import SimulatedError

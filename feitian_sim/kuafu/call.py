@@ -14,8 +14,6 @@ not a silent one. A server may also report progress itself (``Endpoint.is_progre
 SMB2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple

@@ -3,8 +3,6 @@
 These endpoints are used only if :class:`CallMade` has a subscriber, so other runs have no overhead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

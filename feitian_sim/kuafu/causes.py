@@ -6,8 +6,6 @@ network path. If there is no such fault, the server was still busy, and :mod:`fe
 finds the work that occupied it. Other runs do not use these classes and have no overhead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

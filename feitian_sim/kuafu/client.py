@@ -1,7 +1,5 @@
 """Calls for a client's SimPy process (K3): send now and receive later, or both in one step."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import simpy

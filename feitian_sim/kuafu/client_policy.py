@@ -15,8 +15,6 @@ only once, is up to each service. A client process builds one policy and uses it
 All times are nanoseconds. An operation keeps only its deadline, its number of attempts and its last pause.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Annotated, Any, ClassVar, Literal, get_args
 

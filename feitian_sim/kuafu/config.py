@@ -1,7 +1,5 @@
 """Scenario configuration for Kuafu, the RPC layer."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

@@ -13,8 +13,6 @@ proxies keep its session: the next connection between them has the same challeng
 tickets of TLS (RFC 8446, section 2.2). A session ends when either proxy dies or the connection breaks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING

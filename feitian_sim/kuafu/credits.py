@@ -10,8 +10,6 @@ larger than the whole window is sent alone, and the account is overdrawn until t
 otherwise credits would be returned that were never taken.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Any
 

@@ -12,8 +12,6 @@ of its requests until it has answered some (:mod:`.inbox`). Checks that need a c
 messages of a connection reach the process (:mod:`.check_queue`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Facts about connections, calls and flow control."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ have accumulated. In the long run, flows that always have something to send get 
 messages. A flow with little to send waits for at most one message of each other flow.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from typing import Any

@@ -4,8 +4,6 @@ See :mod:`feitian_sim.hardware.release`. Other processes use normal endpoints an
 message class has its own random stream for failures, so leaving heartbeats unsimulated does not affect other calls.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -4,8 +4,6 @@ Kuafu carries credentials and queries the guard; it decides nothing itself. Zhon
 (``feitian_sim.authority``). This module defines the interface between the two.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple, Protocol

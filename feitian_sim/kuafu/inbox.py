@@ -6,8 +6,6 @@ method has its own inbox, and its own windows (:mod:`.credits`). Source: Ceph th
 those between OSDs, and HBase has separate handlers for replication and for metadata.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kuafu.fair_queue import FairQueue

@@ -10,8 +10,6 @@ The scenario sets two queue limits: ``kuafu.window`` (KF3) and ``kuafu.inbox`` (
 commands that wait at a leader and jobs that wait for a disk or a core are limited only by their deadlines.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, Protocol
 

@@ -5,8 +5,6 @@ time, or if the peer is back and does not know the connection because its machin
 change nothing, so the model sends none: the timers run only while a peer is out of reach.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.hardware import Network

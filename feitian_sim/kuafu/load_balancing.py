@@ -1,7 +1,5 @@
 """Load balancing (K5): which of a service's servers a call goes to."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Literal
 

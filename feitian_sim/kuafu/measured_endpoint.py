@@ -3,8 +3,6 @@
 They are used only with usage accounting (:mod:`feitian_sim.hardware.accounts`), so other runs have no overhead.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Machine

@@ -4,8 +4,6 @@ These endpoints are used only if :class:`MessageReceived` or :class:`ReplySent` 
 overhead. They also lose the replies that a fault asks for.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kuafu.call import CallError, Request
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ReplySent, ResultReceived

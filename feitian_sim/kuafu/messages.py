@@ -1,7 +1,5 @@
 """Messages: any slotted record, a text, or a map of texts (K2); and their sizes on the wire."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Protocol

@@ -1,7 +1,5 @@
 """Counters for each message class, updated by every call and emitted as facts at the end of a run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Metrics of Kuafu's calls and connections, computed from their facts."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Metric, Tables, compute_ratio, largest
 
 _METHOD = "kuafu.method"

@@ -6,8 +6,6 @@ retransmitting until its own timeout. If an end then opens a connection, the oth
 reconciled when the machines are in contact again, which stands for the first keepalive probe that arrives.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Network
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 

@@ -1,7 +1,5 @@
 """Tracks the open connections of a data centre and their number per machine, as they open, close and idle."""
 
-from __future__ import annotations
-
 from heapq import heappop, heappush
 
 from feitian_sim.kernel import Simulation

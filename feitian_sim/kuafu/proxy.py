@@ -9,8 +9,6 @@ A paused proxy holds the messages in both directions, also those between process
 operating system keeps the connections open and accepts new ones. Bulk flows that have started continue.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from typing import TYPE_CHECKING

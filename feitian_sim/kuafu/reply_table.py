@@ -10,8 +10,6 @@ incarnation cannot know whether the call ran, and answers ``uncertain`` (Birrell
 procedure calls", TOCS 1984).
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from heapq import heappop, heappush

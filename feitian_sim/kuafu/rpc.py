@@ -1,7 +1,5 @@
 """Kuafu in a data centre: all proxies, open ports and connections."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

@@ -3,8 +3,6 @@
 These endpoints are used only if :class:`MessageSent` has a subscriber, so other runs have no overhead.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.kernel import Owner

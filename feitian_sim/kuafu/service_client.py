@@ -9,8 +9,6 @@ the same request id, and the server's reply table (:mod:`.reply_table`) ensures 
 an attempt that has timed out is unknown too. The :mod:`.client_policy` decides whether and when to retry.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

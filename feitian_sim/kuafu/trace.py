@@ -4,8 +4,6 @@ The traced classes behave like their base classes and also emit facts. A run use
 subscriber when it started, so other runs have no overhead.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.kuafu.call import Envelope, Request, Response

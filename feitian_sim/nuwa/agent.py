@@ -4,8 +4,6 @@ It resolves ``nuwa://`` names for the machine's processes. Its session ends with
 expires. It then opens another session and reports missed changes to the processes that follow a service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.hardware import Daemon, Machine

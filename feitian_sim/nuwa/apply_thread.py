@@ -1,7 +1,5 @@
 """The thread on which a leader applies the writes of clients, one after the other (``nuwa.apply_cpu``)."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

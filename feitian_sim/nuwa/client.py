@@ -16,8 +16,6 @@ closes the session, and retries until Nuwa answers or the process dies. Only thi
 request only from the identity that opened the session, and the process's next client may have another identity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -4,8 +4,6 @@ Each command carries its session and its number in the session. The leader adds 
 that all servers apply the same time.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 
 _HEADER_BYTES = 96

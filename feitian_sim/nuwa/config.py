@@ -1,7 +1,5 @@
 """Scenario configuration for Nuwa: servers, sessions, limits and request costs."""
 
-from __future__ import annotations
-
 from itertools import accumulate
 from typing import Annotated, Literal
 

@@ -5,8 +5,6 @@ address, so a dead server leaves the list with its session. The processes of a m
 reads the list once, watches it, and reports each change to them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial

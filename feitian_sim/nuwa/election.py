@@ -6,8 +6,6 @@ ATC 2010, sec. 2.4). The fencing token is the slot in which the file was created
 than that of every leader before. A leader whose session is no longer certain is deposed before another can be elected.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable
 from functools import partial

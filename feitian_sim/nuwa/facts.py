@@ -1,7 +1,5 @@
 """Facts about Nuwa. A session's id is the log slot of the command that opened it."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

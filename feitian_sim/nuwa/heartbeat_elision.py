@@ -8,8 +8,6 @@ As soon as anything changes, the time of the last elided ping is recorded, and p
 The model ignores the load of the pings and their latency, so expiry times may differ by a fraction of a millisecond.
 """
 
-from __future__ import annotations
-
 from itertools import count
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """A distributed lock: an election whose winner holds the lock (N6). Its token is a fencing token."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import Owner, Simulation

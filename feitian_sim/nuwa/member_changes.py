@@ -4,8 +4,6 @@ Commands are executed one at a time. A new server always gets a machine that nev
 member, so a late message of the former server would be attributed to the new one.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Messages between Nuwa's clients and servers."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.kernel import record

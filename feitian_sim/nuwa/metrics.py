@@ -1,7 +1,5 @@
 """Metrics of Nuwa, computed from its facts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import numpy as np

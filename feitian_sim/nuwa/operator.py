@@ -4,8 +4,6 @@ It repeats its command until the leader answers that the old server has left; ea
 step. If the operator is replaced, its successor may send the same command again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kuafu import CallError, Endpoint

@@ -6,8 +6,6 @@ lost notices: a connection that is reset loses them silently. If an answer has w
 must connect to another server, which reports again what the client has not seen.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import Owner, Timer

@@ -3,8 +3,6 @@
 A tree has tens of thousands of nodes, and a change touches only a few of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol, Self
 

@@ -1,7 +1,5 @@
 """Paths in the tree are absolute. A directory's path ends in ``/``, a file's does not; the root is ``/`` (N2)."""
 
-from __future__ import annotations
-
 ROOT = "/"
 
 

@@ -1,7 +1,5 @@
 """The permission that each Nuwa message needs. Any user may read and modify other users' files (N4)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

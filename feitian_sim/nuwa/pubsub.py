@@ -1,7 +1,5 @@
 """One-to-many publish and subscribe (N5): subscribers are notified of every published change, in order."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Results of operations: an answer holds a value or one of the known errors. Errors are answers, not exceptions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import record

@@ -9,8 +9,6 @@ replaced, or is receiving a snapshot, sends its clients to another one. So does 
 each client's next request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """The order in which one client tries Nuwa's servers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kernel import Simulation

@@ -8,8 +8,6 @@ Sessions that may expire are kept in a heap by expiry time. An entry whose time 
 reaches the top. An idle session therefore costs nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from heapq import heapify, heappop, heappush, heapreplace
 

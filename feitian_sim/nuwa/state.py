@@ -8,8 +8,6 @@ the log, so every server deletes the session's files in the same slot. Answers a
 a repeated command gets the same answer and is executed once.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

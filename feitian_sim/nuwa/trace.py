@@ -1,7 +1,5 @@
 """Trace facts about the commands and the state of Nuwa's servers, for checkers."""
 
-from __future__ import annotations
-
 from hashlib import blake2b
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The tree: directories and files with values, versions and creators (N2, N3, N4). Pure; changed only by commands."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 

@@ -3,8 +3,6 @@
 A writer that was replaced without noticing gets a version mismatch and changes nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.nuwa.client import NuwaClient

@@ -6,8 +6,6 @@ or reported twice. Persistent watches (publish and subscribe) stay registered an
 in order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 

@@ -4,8 +4,6 @@ At time 0 the cell is already running: server 0 leads, and every server has the 
 the machines start with no software, the cell starts once it is installed, and only the files are preloaded.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import Any

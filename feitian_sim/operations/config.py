@@ -1,7 +1,5 @@
 """Configuration of planned operations: one model per ``kind``. The kind names are part of the scenario format."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Literal
 
 from pydantic import AfterValidator, Field

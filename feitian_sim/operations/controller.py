@@ -1,7 +1,5 @@
 """Controllers: users' processes that watch the platform and give operators' commands. They are listed under ``load``."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from annotationlib import Format
 from collections.abc import Callable

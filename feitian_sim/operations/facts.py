@@ -1,7 +1,5 @@
 """Facts about planned operations: machine additions, drains and decommissions."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

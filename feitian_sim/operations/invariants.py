@@ -1,7 +1,5 @@
 """Liveness invariants of machines that enter and leave service: additions, drains and decommissions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """``maintenance`` load: an operator drains the tenants' work from a process and restarts the process."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.hardware import Daemon

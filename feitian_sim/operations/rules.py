@@ -4,8 +4,6 @@ These pure functions depend only on the scenario, so an impossible operation is 
 scenario is read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Schedules the operations of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol, cast

@@ -5,8 +5,6 @@ few bytes: all rows share one memory location (numpy broadcasting). It reads lik
 first write materializes it. Other columns have the narrowest type that holds their values.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The preloaded dataset: random files are generated, split into chunks and placed before a run."""
 
-from __future__ import annotations
-
 from collections import deque
 from copy import deepcopy
 from dataclasses import dataclass

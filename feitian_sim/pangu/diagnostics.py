@@ -1,7 +1,5 @@
 """What the reader of a run must know about Pangu, in either model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

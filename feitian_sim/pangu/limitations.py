@@ -1,7 +1,5 @@
 """The limitations of Pangu's models that a run can detect (:mod:`feitian_sim.runtime.limitations`)."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import MIB, SECOND
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.lint.rules import find_server_memory

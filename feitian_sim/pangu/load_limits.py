@@ -1,7 +1,5 @@
 """What limits the requests to Pangu, for the utilisation of a run."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.location import CLIENT_RACK
 from feitian_sim.runtime.load_limits import RelatedKeys, takes_disk_time

@@ -3,8 +3,6 @@
 The simulation repairs every loss after ``pangu.repair.delay``. This module finds where that assumes an operator.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

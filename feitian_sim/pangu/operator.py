@@ -6,8 +6,6 @@ expects it. It is switched off only when the master has confirmed that nothing o
 locations have learned that it holds no replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

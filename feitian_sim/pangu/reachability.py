@@ -1,7 +1,5 @@
 """Determines which chunk servers can reach the masters; shared by both models of Pangu."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.hardware import DataCenter, Machine

@@ -1,7 +1,5 @@
 """Structured arrays that are declared as classes, so that their fields are documented and type-checked."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar, Self, cast, overload
@@ -9,7 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self, cast, overload
 import numpy as np
 import numpy.typing as npt
 
-_FORMATS = {"int": np.int64, "float": np.float64, "bool": np.bool_}
+_FORMATS = {int: np.int64, float: np.float64, bool: np.bool_}
 
 if TYPE_CHECKING:
 

@@ -3,8 +3,6 @@
 The reads are not simulated one by one. They take their mean share of the disk's time, and other work gets the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Pangu's entry in the registry of subsystems."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

@@ -4,8 +4,6 @@ At time 0 the cluster acts as if it had been running for a while: the dataset is
 all processes know each other, without any messages being simulated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property, partial
 

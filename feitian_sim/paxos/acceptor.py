@@ -4,8 +4,6 @@ The rule on which the protocol rests: a promise or an acceptance counts once its
 revoked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 

@@ -12,8 +12,6 @@ With ``pre_vote`` off, a campaign starts at step 2. Sources: Lamport, Paxos Made
 pre-vote, Ongaro's thesis, 2014, sec. 9.6.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.paxos.context import ReplicaContext

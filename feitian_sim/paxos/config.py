@@ -1,7 +1,5 @@
 """Configuration of consensus: timeouts, batch sizes, snapshots."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import Field, TypeAdapter, ValidationError, model_validator

@@ -1,7 +1,5 @@
 """State shared by the parts of one replica: its number, its acceptor, the members, and the effects to return."""
 
-from __future__ import annotations
-
 from feitian_sim.paxos.acceptor import Acceptor
 from feitian_sim.paxos.config import PaxosConfig
 from feitian_sim.paxos.effects import Effect, Send, Write

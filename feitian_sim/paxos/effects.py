@@ -4,8 +4,6 @@ Each :class:`Send` states how many of the replica's records must be durable befo
 send an answer before the state behind it is on disk.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import record

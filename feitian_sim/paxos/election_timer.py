@@ -1,7 +1,5 @@
 """The election timer: how long a member waits for its leader before it starts an election."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.components import Component, require_integer
 from feitian_sim.paxos.context import ReplicaContext
 from feitian_sim.paxos.lease import FollowerLease

@@ -1,7 +1,5 @@
 """The follower: a member's replies to candidates and to the leader."""
 
-from __future__ import annotations
-
 from feitian_sim.paxos.context import ReplicaContext
 from feitian_sim.paxos.learner import Learner
 from feitian_sim.paxos.messages import (

@@ -7,8 +7,6 @@ in flight is called a round, and a window limits their number. A membership chan
 more is proposed until the change is chosen and a quorum of the new members has promised the ballot.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection
 from typing import Any

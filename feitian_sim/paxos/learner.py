@@ -6,8 +6,6 @@ durable, whichever member made it. While a snapshot is being installed, nothing 
 new slots: a busy leader may compact them before they could be fetched, and one snapshot would follow another.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.paxos.context import ReplicaContext

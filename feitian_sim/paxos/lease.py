@@ -9,8 +9,6 @@ bound, and waits for a whole lease before it supports any candidate.
 A quorum of phase 2 suffices, because it intersects every quorum that could elect another leader.
 """
 
-from __future__ import annotations
-
 from feitian_sim.paxos.quorums import Quorums
 
 _NEVER = -(1 << 62)

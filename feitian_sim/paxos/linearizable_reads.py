@@ -4,8 +4,6 @@ If a quorum acknowledges heartbeats sent after a read arrived, no other member w
 thesis, 2014, sec. 6.4). Reads that arrive during a heartbeat round share the next round.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One member's log: the accepted entries, the chosen prefix, and the slot up to which it is compacted."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.paxos.log_entries import Ballot, Entry

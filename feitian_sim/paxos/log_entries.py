@@ -1,7 +1,5 @@
 """Ballots, and the values that a slot of the log can hold: a command, a no-op, or a change of members."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import record

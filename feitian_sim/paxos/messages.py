@@ -1,7 +1,5 @@
 """Messages between members. Each is one-way; an answer is another message, which may be lost too."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -5,8 +5,6 @@ Paxos", OPODIS 2016). Quorums of different memberships need not intersect: each 
 proposes nothing after a change until a phase 1 quorum of the new members has promised its ballot.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence

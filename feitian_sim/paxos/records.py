@@ -3,8 +3,6 @@
 Replaying the records in order restores the acceptor and the known part of the log (:class:`.acceptor.Acceptor`).
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 from feitian_sim.paxos.log_entries import EMPTY_BYTES, NO_BALLOT, NOOP, Ballot, Entry
 

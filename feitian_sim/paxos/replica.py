@@ -5,8 +5,6 @@ The caller passes in the time on the member's own clock, and passes the random n
 records. A message that depends on a record is not sent until that record is durable (:mod:`.effects`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from typing import Any
 

@@ -3,8 +3,6 @@
 A member leads or campaigns under a ballot only while it has promised no higher one.
 """
 
-from __future__ import annotations
-
 from feitian_sim.paxos.campaign import Campaign
 from feitian_sim.paxos.context import ReplicaContext
 from feitian_sim.paxos.effects import Deposed

@@ -3,8 +3,6 @@
 Votes are a set, so a repeated answer counts once. Rounds are chosen in the order of their slots.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Measures how a member fetches the slots that it has missed. It has no effect on the protocol."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Simulation
 from feitian_sim.replog.facts import CatchUpStarted, CaughtUp
 

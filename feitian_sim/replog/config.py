@@ -1,7 +1,5 @@
 """The replicated log's part of the scenario: consensus settings and CPU costs."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import Field

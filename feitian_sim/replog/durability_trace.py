@@ -4,8 +4,6 @@ A fact is emitted when the disk reports that a sync has completed, regardless of
 compares the two. Members do not subscribe to these facts.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Any

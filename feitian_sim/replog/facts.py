@@ -1,7 +1,5 @@
 """Facts about replicated logs. A member is identified by its number in the group."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

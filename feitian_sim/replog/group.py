@@ -1,7 +1,5 @@
 """A Paxos group: the members of one replicated log, their addresses, and which of them are running."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.kernel.names import join_names

@@ -14,8 +14,6 @@ heartbeats to a machine that is down would end their connection every few second
 the two machines. With elision, each of those calls waits for the whole of ``kuafu.keepalive``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Network

@@ -4,8 +4,6 @@ Evaluated on the facts about what members apply and what their disks hold durabl
 the protocol's code, after Lamport ("Paxos made simple", 2001).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking import protocols

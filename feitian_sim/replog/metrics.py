@@ -1,7 +1,5 @@
 """Measures of a replicated log. Each system that has a log reports them under its own name."""
 
-from __future__ import annotations
-
 import math
 
 from feitian_sim.kernel.measures.intervals import Interval

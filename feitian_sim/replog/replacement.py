@@ -4,8 +4,6 @@ The new member first catches up with the log, then joins, and then the old membe
 or add a member without replacing one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 NO_MAJORITY = "a majority does not answer"

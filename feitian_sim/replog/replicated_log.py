@@ -6,8 +6,6 @@ accepted. A restart reads the snapshot and the journal from the disk, and spends
 the member takes part again. Until the first snapshot, the preloaded state costs as much as a snapshot of it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

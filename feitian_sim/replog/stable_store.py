@@ -8,8 +8,6 @@ read, later promises may be lost as well. The journal and the snapshots are then
 having lost its disk.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Any

@@ -5,8 +5,6 @@ Dropping them is safe, as any message may be lost. Source: etcd likewise pauses 
 transport reports the end of a snapshot (raft's ``ReportSnapshot``).
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.network.messages import PACKET_BYTES
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.call import Request

@@ -1,7 +1,5 @@
 """Measures vacancies: the periods from the loss of a leader until a leader works again."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import Simulation

@@ -1,7 +1,5 @@
 """Builds the report of a results folder: its kind supplies the sections, and everything else is common to all kinds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path

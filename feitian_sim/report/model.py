@@ -1,7 +1,5 @@
 """What a report consists of. A kind of study builds it, and a renderer lays it out; no text here is wrapped."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum

@@ -1,7 +1,5 @@
 """The Python interface to figures: ``results.plot("recovery")`` or ``results.plot.recovery()``, for runs and studies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from inspect import signature

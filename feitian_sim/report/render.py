@@ -1,7 +1,5 @@
 """Writes the figures and the page of a results folder; each figure is drawn once for all formats."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -4,8 +4,6 @@ No simulated process uses this view: each finds the leader through Nuwa. Heartbe
 check whether a heartbeat would certainly arrive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 

@@ -7,8 +7,6 @@ CoDel and adaptive LIFO follow Maurer, "Fail at Scale", ACM Queue 13(8), 2015. T
 slowly rising drop rate of RFC 8289 relies on senders that back off as TCP does.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

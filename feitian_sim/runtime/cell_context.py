@@ -1,7 +1,5 @@
 """Inputs for building a cell (a subsystem's running servers): simulation, Kuafu, credentials, other cells."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@
 ordered.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

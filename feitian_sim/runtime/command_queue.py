@@ -3,8 +3,6 @@
 A delayed attempt of an answered command has no effect (:mod:`.retry_contract`), so it cannot undo a later command.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Declares the Nuwa subsystem. The declaration is here because Nuwa's package is in a lower layer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """References to user-defined classes in a scenario, before the classes are loaded."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

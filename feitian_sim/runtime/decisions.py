@@ -1,7 +1,5 @@
 """Helpers for the sentences of ``Subsystem.decisions``, and those about followers, which several systems have."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from types import SimpleNamespace

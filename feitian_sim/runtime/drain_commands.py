@@ -1,7 +1,5 @@
 """Operators' commands that drain a machine's process, and that return it to service."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import SECOND

@@ -4,8 +4,6 @@ Every process is a candidate (:mod:`.leader_election`). The elected one recovers
 and announces itself; from then on it serves. The others reject each request, and the caller looks up the leader again.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 

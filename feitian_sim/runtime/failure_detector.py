@@ -7,8 +7,6 @@ see :mod:`.heartbeats`.
 Only time in which the leader runs counts as silence. While it is paused, heartbeats wait in its queue.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass

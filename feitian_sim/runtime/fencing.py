@@ -6,8 +6,6 @@ resource rejects tokens older than the newest that it has seen. Only there can m
 2006, sec. 2.4: sequencers).
 """
 
-from __future__ import annotations
-
 from feitian_sim.kuafu import IncomingCall
 
 

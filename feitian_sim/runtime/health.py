@@ -4,8 +4,6 @@ Each subsystem declares its conditions in ``Subsystem.health``. A check requires
 and the summary of every run lists those that are not met at its end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -12,8 +12,6 @@ scans, compared with a message's latency. Elision has two side effects. The hear
 bytes each) is omitted. Changes of their content (disk use) reach the leader together, once per period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Protocol
 

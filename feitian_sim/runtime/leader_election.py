@@ -7,8 +7,6 @@ software reach this state by exchanging messages. Pangu's masters, FuxiMasters a
 way.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.hardware import Machine

@@ -5,8 +5,6 @@ once if no leader is known. The caller decides whether to retry. When a leader d
 the leader, the process resolves the name again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The time in which a system has no leader that can serve: one definition for its metric and for its periods."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods

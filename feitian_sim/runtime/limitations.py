@@ -5,8 +5,6 @@ here concern the hardware or several subsystems. A note is no warning: the scena
 differ from a real system there. All thresholds are own choices.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A problem reads ``file:line:column: message``, which editors and CI systems unde
 line read ``--set key: message``.
 """
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol

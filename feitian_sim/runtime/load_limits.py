@@ -3,8 +3,6 @@
 ``docs/explanation/bottlenecks.md`` describes how a report shows these and the resources.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A request that failed, was dropped or never finished must not improve any of the
 one list, which includes both answered and unanswered requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """A finished run, as the functions that diagnose and explain it see it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property

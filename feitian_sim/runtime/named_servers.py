@@ -5,8 +5,6 @@ expired. So a dead server leaves the list with its session. At time 0 all server
 them, without a message.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Machine
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.nuwa.client import NuwaClient

@@ -3,8 +3,6 @@
 Values are compared, so a resolved scenario, which spells out every default, has the same changed keys as its source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -4,8 +4,6 @@ A *trigger* is a temporary stress: a fault, or a surge of load. A failure is *me
 trigger has ended (Bronson et al., "Metastable Failures in Distributed Systems", HotOS 2021).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

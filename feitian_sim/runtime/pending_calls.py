@@ -1,7 +1,5 @@
 """The calls that an elected server has accepted in its term and has not answered."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from feitian_sim.kuafu import IncomingCall

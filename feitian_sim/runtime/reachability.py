@@ -1,7 +1,5 @@
 """Ground truth about how much of the cluster can call the processes of a machine. It is for measurement only."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kuafu import Kuafu
 

@@ -4,8 +4,6 @@ It registers when it starts, and again when another leader is elected or the cur
 heartbeats (:mod:`.heartbeats`). At time 0 every worker is registered already, without a message.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol

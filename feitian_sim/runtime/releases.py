@@ -1,7 +1,5 @@
 """Releases in a scenario: each version of a module, its package, and how its processes behave."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import Field, StringConstraints

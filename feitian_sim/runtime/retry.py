@@ -1,7 +1,5 @@
 """Retries: of a call until it is answered, and of a step of a system's set-up until it succeeds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Any
 

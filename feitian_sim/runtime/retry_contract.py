@@ -15,8 +15,6 @@ attempt may have run (:attr:`~feitian_sim.kuafu.call.CallError.may_have_run`).
 Sources: Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015; HDFS-4942.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext

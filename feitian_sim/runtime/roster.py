@@ -4,8 +4,6 @@ A deployment system answers from its database (:mod:`feitian_sim.dayu.roster`). 
 machines the operator has switched off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 

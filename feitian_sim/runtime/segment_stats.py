@@ -5,8 +5,6 @@ that of the last trigger that started while it was open. So a request that waits
 the time before the fault, nor against the time after the outage.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace

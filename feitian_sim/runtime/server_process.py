@@ -5,8 +5,6 @@ role. Message handlers are registered once and stay in effect across restarts. T
 server's in-memory state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Service error: a tenant-facing service's rejection of a request, with the real service's error code."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kuafu import CallError
 from feitian_sim.zhongkui.verify import Reason

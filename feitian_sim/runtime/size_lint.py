@@ -1,7 +1,5 @@
 """Lint for sizes with hard limits. A size that always exceeds its limit is an error; one that may is a warning."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Lists of machines and of addresses are separated by spaces.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -6,8 +6,6 @@ that reads a scenario imports the declarations, so they must not import the rest
 objects as ``"module:name"``, and a module is imported only when a scenario uses it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from importlib import import_module

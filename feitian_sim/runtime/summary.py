@@ -1,7 +1,5 @@
 """The rows that a system contributes to the summary of a run, a sweep or a comparison."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The facts with which triggers start. Metrics read the times here, because they lie below the list of triggers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

@@ -6,8 +6,6 @@ are a steady state of the cache. Room that the sample leaves goes to the last it
 requests and for repeated scans.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice

@@ -4,8 +4,6 @@ They exist only for single workloads. Their values are those of :func:`.segment_
 so they are added when the run's timeline is known, and not by ``Metric.compute``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING

@@ -19,8 +19,6 @@ the schema for editors, :mod:`.reference.explain` documents keys for users, :mod
 and :mod:`.metrics` is the library of all metrics.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.kernel.problem import Position, Problem

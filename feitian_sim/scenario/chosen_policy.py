@@ -1,7 +1,5 @@
 """Creates the policy that a key chooses, so that callers read its attributes and never its name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any

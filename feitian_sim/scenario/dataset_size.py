@@ -1,7 +1,5 @@
 """Derives the size of the dataset from a fill: ``pangu.dataset.fill``, or the column of the machine list."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.kernel import ScenarioError

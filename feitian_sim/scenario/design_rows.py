@@ -3,8 +3,6 @@
 ``feitian assess`` computes them; no single run does.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

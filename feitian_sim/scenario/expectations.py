@@ -9,8 +9,6 @@ An expectation that does not hold has either failed or is undecided. For example
 s may or may not take less than a minute.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Mapping

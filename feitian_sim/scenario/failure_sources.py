@@ -4,8 +4,6 @@ Every fault is accounted for, by the ``data_effect`` that its class declares. It
 stored data, or is reported as a fault that these methods cannot model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal

@@ -4,8 +4,6 @@ The inputs are user-defined classes and the local modules that they import, trac
 descriptions. Files that a user's class opens by itself are not included; see :mod:`.plugins.inputs`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from hashlib import sha256

@@ -4,8 +4,6 @@ If one fact violates several invariants, the first is reported. Safety comes bef
 layers come before the layers that depend on them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from feitian_sim.checking.config import CheckConfig

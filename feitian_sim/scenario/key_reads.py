@@ -1,7 +1,5 @@
 """A record of the scenario keys that a run reads. Other runs do not pay for it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager

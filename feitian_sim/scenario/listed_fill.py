@@ -1,7 +1,5 @@
 """Decides whether the dataset starts at the fills of the machine list, or is placed afresh."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic import ValidationError

@@ -4,8 +4,6 @@ The general kinds are declared here because they span several subsystems, or bec
 hardware, whose packages are in a lower layer than ``workloads/``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache, partial
 from typing import TYPE_CHECKING, Annotated, Any, Literal, Union

@@ -3,8 +3,6 @@
 Expectations, ``explain`` and ``list metrics`` look names up here; runs are measured with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each section (cluster, Pangu, load, faults) is declared by the package that acts
 for the built-in subsystems; :func:`build_scenario_model` adds fields for any other subsystem.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal

@@ -5,8 +5,6 @@ does not exist. When pydantic rejects a scenario, the invalid keys are left out,
 check tests the keys that it reads with :meth:`PartialScenario.is_valid`.
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Iterator, Mapping, Sequence

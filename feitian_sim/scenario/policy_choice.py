@@ -1,7 +1,5 @@
 """Keys that name a policy: by an id, by an id with options, or as a class of the user's own."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -7,8 +7,6 @@ A recording is a CSV file, which lines of the form ``# name: value`` precede. It
 - *Samples* have the columns ``quantity`` and ``value``. The mean of a quantity is compared with a metric.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path

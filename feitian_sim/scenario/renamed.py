@@ -1,7 +1,5 @@
 """Former names of keys, values and metrics. Using one is an error that gives the new name."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from types import MappingProxyType
 

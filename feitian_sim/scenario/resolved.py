@@ -7,8 +7,6 @@ A run may therefore depend only on the model's values, never on which keys the u
 default that depends on another key, is expanded by a validator with ``mode="before"``.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

@@ -1,7 +1,5 @@
 """Roles that a fault's target can name, and the machines that run them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

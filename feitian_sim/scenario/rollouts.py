@@ -3,8 +3,6 @@
 Each rollout is assumed to complete, unless a later command rolls it back or stops it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The table of all subsystems, which is used to read scenarios and to build platforms."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.authority.subsystem import ZHONGKUI

@@ -1,7 +1,5 @@
 """Checks that each sweep axis names a scenario key, and that each of its values gives a valid scenario."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Each entry names a simulated value and a reference number in the same unit. ``so
 the literature, a closed form or an exact solver. Its ``class`` says what agreement with that number shows.
 """
 
-from __future__ import annotations
-
 import re
 import statistics
 from collections.abc import Mapping

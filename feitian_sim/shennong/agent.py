@@ -10,8 +10,6 @@
 An event from a local process is different: the agent repeats it until each subscriber has answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from functools import partial

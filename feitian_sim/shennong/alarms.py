@@ -17,8 +17,6 @@ restarts its pending period instead of firing, and so it inhibits no other alarm
 Source: the states and ``for`` are those of Prometheus' alerting rules, and inhibition is that of its Alertmanager.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from graphlib import TopologicalSorter
 from typing import Literal

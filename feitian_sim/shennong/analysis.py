@@ -5,8 +5,6 @@ top machines, disks or processes. It receives alarms as events. Once the alarms 
 whose failure best explains them (:mod:`.diagnosis`).
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 

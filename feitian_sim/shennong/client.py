@@ -5,8 +5,6 @@ costs nothing before. An event is retried until the machine's agent has acknowle
 subscribers of its name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import SECOND

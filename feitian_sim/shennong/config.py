@@ -1,7 +1,5 @@
 """Shennong's part of the scenario: its servers, sampling periods and alarm rules."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, model_validator

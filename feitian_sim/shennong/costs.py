@@ -1,7 +1,5 @@
 """The costs of monitoring, counted over the whole cell for the metrics."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Simulation
 from feitian_sim.shennong.facts import Cost
 from feitian_sim.shennong.messages import Samples

@@ -12,8 +12,6 @@ alarms. A machine's hit ratio therefore counts only the types of part that have 
 machines, and a machine with any alarm is a hit.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Facts of Shennong: rules, alarms, subscriptions, diagnoses, and what monitoring costs."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

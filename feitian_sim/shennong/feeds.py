@@ -4,8 +4,6 @@ The Inspector reads each metric once per ``inspect`` interval, for all subscript
 aggregates the readings into one value for each monitored machine, disk or process.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from statistics import fmean

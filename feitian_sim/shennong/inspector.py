@@ -9,8 +9,6 @@
 The tables ``_LEVELS``, ``_RATES`` and ``_MEANS`` say which metric is read in which way.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ They check the sample messages that were sent and counted, and the machines that
 are checked by tests, since only the rules see them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Checks of the section ``shennong``: periods, inhibitions, rule sets and thresholds of its alarm rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from graphlib import CycleError, TopologicalSorter
 

@@ -5,8 +5,6 @@ exactly once. A new master starts serving after it has read the file. The agents
 subscriptions in the reply.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

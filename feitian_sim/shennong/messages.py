@@ -1,7 +1,5 @@
 """Messages of Shennong: registrations and subscriptions, samples and events."""
 
-from __future__ import annotations
-
 from dataclasses import field
 
 from feitian_sim.kernel import record

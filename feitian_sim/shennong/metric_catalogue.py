@@ -5,8 +5,6 @@ A *subject* is what a metric measures: a machine (``r3/m12``), a disk (``r3/m12/
 name (``pangu.chunks_at_risk_count``); their subject is the process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType

@@ -9,8 +9,6 @@ Faults and alarms during the warm-up are excluded, except false alarms that keep
 faults that had no effect (``faults.absorbed``) and thus cannot be detected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -10,8 +10,6 @@ The elected monitor subscribes to the metrics of its rules. The agents' samples 
 4. Only then it notifies subscribers, by the events ``alarm.fired`` and ``alarm.resolved``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from itertools import chain

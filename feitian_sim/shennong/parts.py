@@ -1,7 +1,5 @@
 """Context shared by all processes of one Shennong deployment."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Source: ``RestoreForState`` of Prometheus' rule groups, with the defaults of its two flags.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, record
 
 #: An alarm that was last seen longer ago starts again. Source: --rules.alert.for-outage-tolerance.

@@ -4,8 +4,6 @@ The names of machines, disks, links, switches and processes encode their locatio
 ``pangu.chunkserver@r3/m12``).
 """
 
-from __future__ import annotations
-
 import re
 from fnmatch import fnmatchcase
 

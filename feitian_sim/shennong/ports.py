@@ -1,7 +1,5 @@
 """Ports of Shennong's processes, and the role names that fault injection uses to target them."""
 
-from __future__ import annotations
-
 MASTER_PORT = 7600
 MONITOR_PORT = 7601
 ANALYSIS_PORT = 7602

@@ -10,8 +10,6 @@ Batching loses some accuracy: batched messages neither queue at NICs nor delay o
 agent sends its messages individually if it is paused, all its cores are busy, or its network path is impaired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 

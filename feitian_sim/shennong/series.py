@@ -4,8 +4,6 @@ The disks and processes of each machine are known from the deployment, so a samp
 Messages may be lost, duplicated or late; each is counted once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 

@@ -4,8 +4,6 @@ Subscriptions are named, so a new leader takes over its predecessor's by resubsc
 master rejects requests of earlier epochs, so a deposed leader cannot take them back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial

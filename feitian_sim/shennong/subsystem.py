@@ -1,7 +1,5 @@
 """Declaration of the subsystem Shennong."""
 
-from __future__ import annotations
-
 from feitian_sim.runtime.subsystem import Choice, ComponentKind, LoadKind, Subsystem, every_server, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE

@@ -19,8 +19,6 @@ operations (``operator-rolling-restart``) are not faults, and should not page an
 runs (``bad-release``). Faults of the clients' machines do not count, since no agent runs there.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -4,8 +4,6 @@ The simulation starts in a steady state: at time 0 the agents are already regist
 any messages being sent.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cached_property
 

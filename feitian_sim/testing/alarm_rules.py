@@ -5,8 +5,6 @@ Each monitored entity gets a score or NaN. Two evaluators with the same input gi
 change its input, or depend on the order of the entities. Samples may be missing, and new entities may appear.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -5,8 +5,6 @@ the same choice. A merge must not skip a file with overlapping keys whose age li
 older rows would hide newer ones. Merging must terminate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Contract tests for erasure codes and repair plans."""
 
-from __future__ import annotations
-
 from itertools import combinations, product
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Contract test for failure detectors."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 
 from feitian_sim.kernel import SECOND, ScenarioError

@@ -4,8 +4,6 @@
 host if one exists, return the same answer for the same arguments, and leave its arguments unchanged.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel import GIB, Simulation

@@ -1,7 +1,5 @@
 """Contract tests for loads and faults. Each runs a short scenario that names the user's classes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path

@@ -3,8 +3,6 @@
 Both run copies of the policy through a synthetic overload, and raise AssertionError naming the violated requirement.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from typing import Any
 

@@ -5,8 +5,6 @@ tests the edge cases: more replicas than servers or racks, excluded and dead ser
 machine, and chunks that already have replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 import numpy as np

@@ -5,8 +5,6 @@ called twice, in different orders, for task instances and requests of all sizes.
 instance may be retried, have a backup attempt, or be queried by a restarted JobMaster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any

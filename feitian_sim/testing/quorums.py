@@ -1,7 +1,5 @@
 """The contract test for quorum systems."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums, QuorumSystem

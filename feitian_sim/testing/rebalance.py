@@ -6,8 +6,6 @@ becomes fuller than the fullest was, or emptier than the emptiest. The same situ
 moves come to an end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 import numpy as np

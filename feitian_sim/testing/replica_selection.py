@@ -1,7 +1,5 @@
 """Contract test for replica selection policies."""
 
-from __future__ import annotations
-
 from collections import deque
 from copy import deepcopy
 

@@ -5,8 +5,6 @@ checks the policy's answers and then lets a scheduler use it in a small cluster,
 waiting.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import get_args

@@ -1,7 +1,5 @@
 """Arrival process of an open-loop load: start times that do not depend on earlier operations. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import Stream, portable_math

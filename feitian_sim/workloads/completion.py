@@ -1,7 +1,5 @@
 """Reports the planned end of a load, so that the idle time after it dilutes no rate and no utilisation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import LoadComplete

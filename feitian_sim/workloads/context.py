@@ -1,7 +1,5 @@
 """The context that a load gets, and the interface of a load: ``setup``, ``start`` and ``check``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

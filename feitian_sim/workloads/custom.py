@@ -1,7 +1,5 @@
 """Loads that users write, named in a scenario as ``kind: file.py:Class``."""
 
-from __future__ import annotations
-
 import sys
 from abc import abstractmethod
 from numbers import Real

@@ -1,7 +1,5 @@
 """Facts reported by loads; a Pangu operation is reported by the client that executes it."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 #: The start of a reason in :class:`OperationDropped`.

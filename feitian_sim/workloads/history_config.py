@@ -1,7 +1,5 @@
 """Configuration that history loads have in common. A history load records its operations, and invariants check them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ script recorded from a random run therefore reproduces that run's start times, a
 removed.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator
 from functools import partial

@@ -1,7 +1,5 @@
 """Data types with which a load validates itself against the rest of its scenario. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from difflib import get_close_matches

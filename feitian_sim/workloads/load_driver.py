@@ -4,8 +4,6 @@ A closed-loop load has workers, each of which starts an operation when its previ
 over. An open-loop load starts an operation at each arrival, and drops the arrival if too many are in flight.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 

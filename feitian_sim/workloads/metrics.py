@@ -1,7 +1,5 @@
 """Metrics shared by all loads. Metrics specific to one kind of load are declared in its ``LoadKind``."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.columns import count_rows
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, total
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies

@@ -1,7 +1,5 @@
 """Operation mixes. In every load, a mix that names some operations sets the others to zero."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic import Field, model_validator

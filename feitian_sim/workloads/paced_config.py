@@ -5,8 +5,6 @@ A load is *open-loop* (``arrival``: operations start whether or not earlier ones
 opposite ways. Rates are totals for the whole load.
 """
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 from typing import Annotated, ClassVar, Literal

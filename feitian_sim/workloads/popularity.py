@@ -5,8 +5,6 @@ list, so files that a load adds later are less popular than the first ones. Each
 cumulative weights.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 
 import numpy as np

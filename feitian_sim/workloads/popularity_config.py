@@ -1,7 +1,5 @@
 """Configuration of popularity: how requests are distributed over files or partitions."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field

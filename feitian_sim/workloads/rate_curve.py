@@ -5,8 +5,6 @@ area under the curve reaches an exponential draw (time change of a Poisson proce
 ch. 8.6.2). So every arrival uses exactly one draw, and no draw is discarded.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Reports loads that never started because their service never became ready."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import Simulation

@@ -3,8 +3,6 @@
 All are multiples of ``arrival.rate``, so that a change of the rate scales the whole shape.
 """
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

@@ -1,7 +1,5 @@
 """Builds the error message for a trace that has no arrivals during the run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.kernel.units import format_duration, format_duration_past

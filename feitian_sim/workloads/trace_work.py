@@ -1,7 +1,5 @@
 """Publishes what a load has used of its file, and tells the reader of a run which share of the work was left out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ field invalidates it. Zhongkui's key signs root capabilities. A holder may deleg
 with its own key; the parent capability contains the matching public key.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Each session between two proxies has its own nonce, and the signed text names th
 reused in another session or for another subject.
 """
 
-from __future__ import annotations
-
 from feitian_sim.zhongkui.encoding import encode
 from feitian_sim.zhongkui.keys import KeyPair, Signatures
 

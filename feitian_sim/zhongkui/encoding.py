@@ -4,8 +4,6 @@ Every value is written with a tag and its length, so different values have diffe
 that the encoder cannot produce, so each value has only one encoding.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any
 

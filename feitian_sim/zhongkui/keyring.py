@@ -4,8 +4,6 @@ A replaced key signs nothing more, but its signatures stay valid for an overlap,
 capabilities. So a key can be replaced without interruption. Pure: keyrings are values, and times are arguments.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 #: End of a key that has not been replaced.

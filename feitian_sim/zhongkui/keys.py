@@ -5,8 +5,6 @@ message. The result of each verification is therefore cached for the whole simul
 simulations. The CPU time of a verification is charged elsewhere, at every simulated server that verifies.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from hashlib import blake2b
 from typing import Any

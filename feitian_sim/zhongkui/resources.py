@@ -6,8 +6,6 @@ below: ``pangu://cell/home/**`` covers the directory ``/home/`` and all in it. T
 one pattern lies within another can be decided exactly.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 ANY_NAME = "*"

@@ -1,7 +1,5 @@
 """Revocation of capabilities: all of a subject's by raising its epoch, or a single one by serial number."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 #: Wildcard for all subjects.

@@ -6,8 +6,6 @@ by ``skew_ns`` at both ends. A start time of 0 means that the capability was iss
 rejected as not yet valid.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from functools import lru_cache
 

@@ -5,8 +5,6 @@ of each instance, ``Join`` describes a job of a number, and both are asked by th
 they keep nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 The numbers are assumptions. They are not fitted to a trace.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """A MapReduce program for ``odps-queries.yaml``: which items each shop sells, as one text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

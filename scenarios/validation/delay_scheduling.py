@@ -1,7 +1,5 @@
 """Jobs for ``delay-scheduling.yaml``: a background that frees its machines one at a time, and scans of one file each."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

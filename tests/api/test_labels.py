@@ -1,7 +1,5 @@
 """A name from the scenario is the same text in every DataFrame, and starts no formula in any CSV file."""
 
-from __future__ import annotations
-
 import csv
 
 import pytest

@@ -1,7 +1,5 @@
 """The Python API: its inputs, its agreement with the commands, policies of a session, and what notebooks import."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """``results.requests``, and the cells of the table of workloads as metrics."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The authority as a service: it renews, changes keys and revokes, survives its processes, and everybody learns of it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

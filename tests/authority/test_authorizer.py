@@ -1,7 +1,5 @@
 """Z4: the authorizer at every port, and that remembering never changes a verdict."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

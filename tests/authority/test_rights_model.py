@@ -1,7 +1,5 @@
 """The reference model of rights, on made-up facts and against Zhongkui's own patterns."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import product
 

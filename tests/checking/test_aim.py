@@ -1,7 +1,5 @@
 """The faults of a check aim at its systems, and last about as long as the scenario's timeouts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Liveness of a service's operations, with and without clients that give up, on synthetic facts."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """`feitian check`: silent where nothing is wrong, finds a planted bug, makes it small, and what is small fails again."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

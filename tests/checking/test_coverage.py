@@ -1,7 +1,5 @@
 """`feitian check --coverage`: its counts agree with the facts of the run, and what never happened is named."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import replace

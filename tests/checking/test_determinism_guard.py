@@ -1,7 +1,5 @@
 """The escape detector: guarded while it watches, as before afterwards, for its own thread alone."""
 
-from __future__ import annotations
-
 import os
 import random
 import threading

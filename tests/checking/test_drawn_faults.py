@@ -1,7 +1,5 @@
 """Every kind of fault is drawn by some check, within the budget, and a budget that leaves no majority is rejected."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """KF8 sees the timeouts of clients, and objects to those that come before the deadline."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

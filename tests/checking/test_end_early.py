@@ -1,7 +1,5 @@
 """The second phase of a check ends when all that must happen in it has happened, and no sooner."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

@@ -3,8 +3,6 @@
 A new excuse needs a row in ``SCOPED``, or a reason in ``RUN_WIDE`` and in the guide.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """An excuse covers only what a fault has affected. Each violation here was hidden by an earlier, wider excuse."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Design rule 10: a check requires health and normal cost after the faults, and a run says if it ends degraded."""
 
-from __future__ import annotations
-
 import subprocess
 
 import pytest

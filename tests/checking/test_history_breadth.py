@@ -1,7 +1,5 @@
 """Reads of many keys, partitioned inserts, bursts and cached queries, each against values worked out by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Invariants have unique ids and names, and the annotation of each handler matches the facts that it subscribes to."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

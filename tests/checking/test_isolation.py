@@ -1,7 +1,5 @@
 """The dependency graph against the histories of Adya's thesis (MIT, 1999, chapter 3), and against brute force."""
 
-from __future__ import annotations
-
 import random
 from itertools import permutations
 

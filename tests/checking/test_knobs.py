@@ -1,7 +1,5 @@
 """Settings that a check draws from the ranges that options declare."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import cache

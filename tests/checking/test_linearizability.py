@@ -1,7 +1,5 @@
 """The checker against histories written by hand, and against a brute-force checker that tries every order."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The reference models, one claim at a time; and over random runs against the second writing of the same rules."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

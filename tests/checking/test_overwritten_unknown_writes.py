@@ -1,7 +1,5 @@
 """Unknown writes that overwrite each other unseen do not multiply the search, and leaving them out changes no verdict."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """Promises are broken by what stays open for the bound, and by nothing else; shown with the partitions of a service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

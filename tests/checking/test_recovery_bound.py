@@ -1,7 +1,5 @@
 """The recovery bound of a check follows from the markers of the scenario's timeouts."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """What checks have found stays fixed: each scenario that failed once is run with its invariant on."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

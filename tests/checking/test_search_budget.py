@@ -1,7 +1,5 @@
 """The budget of a search in events, and the behaviours by which it reports the growth of its coverage."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

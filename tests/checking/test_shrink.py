@@ -1,7 +1,5 @@
 """Shrinking, with an evaluator that fails a trial if and only if certain lines of it are there: nothing is simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any

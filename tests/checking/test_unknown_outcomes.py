@@ -1,7 +1,5 @@
 """G6: an outcome is unknown only after a fault, or where Pangu was yet to be installed."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

@@ -1,7 +1,5 @@
 """`feitian dayu` as operators meet it: plans, gates, answers, messages, exit codes."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``feitian durability``: the methods against each other and a closed form, rejections, the target, and the folder."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

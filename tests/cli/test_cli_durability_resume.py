@@ -1,7 +1,5 @@
 """``feitian durability`` in workers, stopped and resumed, and with weighted rows."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

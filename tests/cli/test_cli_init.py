@@ -1,7 +1,5 @@
 """Templates: a scenario to start from, which is right and never overwrites."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

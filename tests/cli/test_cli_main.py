@@ -1,7 +1,5 @@
 """The command: quick help, exit codes, no tracebacks."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`list`, `explain`, `schema`, `estimate` and `doctor` answer from the models themselves."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`feitian run` as its users meet it: answer, messages, exit codes."""
 
-from __future__ import annotations
-
 import json
 import os
 import resource

@@ -1,7 +1,5 @@
 """The summary of `feitian run` answers the scenario's question, in a fixed order."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

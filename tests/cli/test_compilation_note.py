@@ -1,7 +1,5 @@
 """Progress says once that loops are being compiled, also if a worker compiles them."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """Commands use all cores that memory allows, and their results do not depend on the number of processes."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
 from pathlib import Path

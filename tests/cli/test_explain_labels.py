@@ -1,7 +1,5 @@
 """`feitian explain` defines the labels of the screens, and finds the synonyms of the field."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """``feitian import fio``: results that are computed by hand from a known disk must give that disk back."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

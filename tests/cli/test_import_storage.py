@@ -1,7 +1,5 @@
 """Imports keep the pasted table of Ceph, its groups, and the space that HDFS cannot use."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A mistake in the input does not look like an interruption."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

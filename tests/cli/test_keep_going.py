@@ -1,7 +1,5 @@
 """`feitian run --keep-going`: a trace with bad rows is rejected without it, and run with them left out and counted."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

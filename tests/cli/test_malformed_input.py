@@ -1,7 +1,5 @@
 """Findings of a new user's trial: forged results, odd column names, an unclosed quote, and impossible loads."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

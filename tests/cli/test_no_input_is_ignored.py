@@ -1,7 +1,5 @@
 """Every input has its effect, or gets a message."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The screen of a run: its header, Summary, Timeline, Workloads and warnings; and segments.csv."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """In a terminal, a long command shows that it is alive, even while its main thread reports nothing."""
 
-from __future__ import annotations
-
 import io
 import sys
 import threading

@@ -1,7 +1,5 @@
 """The decisions that a subsystem declares reach the terminal, the JSON document and the report, and stay short."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

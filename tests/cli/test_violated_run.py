@@ -1,7 +1,5 @@
 """A run that violates an invariant is stored up to the violation, and can be examined."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

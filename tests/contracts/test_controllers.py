@@ -1,7 +1,5 @@
 """Balancing, ties, autoscaling, rollout gates and retries, against values worked out by hand."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from typing import Any

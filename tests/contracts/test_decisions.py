@@ -1,7 +1,5 @@
 """The sentences about catch-ups and evictions have the values that follow from their scenarios."""
 
-from __future__ import annotations
-
 import re
 
 import numpy as np

@@ -1,7 +1,5 @@
 """For every kind of load: the time after its planned end changes no rate and no utilisation."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Import rules that are allowlists. The other rules are contracts of import-linter, in ``pyproject.toml``."""
 
-from __future__ import annotations
-
 import re
 
 import grimp

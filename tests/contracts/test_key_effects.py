@@ -1,7 +1,5 @@
 """Keys that no shipped scenario sets, each at a value other than its default (design rule 8)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

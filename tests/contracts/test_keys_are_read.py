@@ -1,7 +1,5 @@
 """Every scenario key has a reader (design rule 8), by a record of the (model, field) pairs that runs read."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

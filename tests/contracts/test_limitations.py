@@ -1,7 +1,5 @@
 """A known limitation is noted on the results that it affects, and only if its condition holds."""
 
-from __future__ import annotations
-
 import re
 from fnmatch import fnmatchcase
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A fault or a check that tests nothing gets a warning, and what a load does by design is not blamed on a fault."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ Each case runs twice. In one run a machine crashes, in the other it is cut off f
 other machines must send the same requests at the same times in both.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import NamedTuple

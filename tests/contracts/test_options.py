@@ -1,7 +1,5 @@
 """The audit of options (design rule 8): an accepted option has an effect, or gets a warning that names its key."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

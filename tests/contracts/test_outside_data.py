@@ -1,7 +1,5 @@
 """The repository stands alone: outside data has no default folder, and the manifest says where to get it."""
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import re

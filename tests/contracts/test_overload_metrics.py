@@ -1,7 +1,5 @@
 """Goodput, recovery from a trigger, and the counters of wasted work, against values worked out by hand."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Time averages do not depend on the sampling period, failovers count from the fault, and start-up is no outage."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

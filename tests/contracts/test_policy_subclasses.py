@@ -1,7 +1,5 @@
 """An empty subclass of a built-in policy behaves like its parent: no decision depends on a policy's name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ rate, and does not send its bytes many times.
 Each row starts one transfer. It is sized so that a single message or step outlasts the timeouts on its way.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -7,8 +7,6 @@ all steps so far arrive again, the latest first. Each must get its first answer,
 RDS has a test of its own, because its client retries whole transactions and never repeats a statement's message.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

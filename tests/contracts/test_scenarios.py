@@ -1,7 +1,5 @@
 """Every shipped scenario lints clean, and its short variant has the recorded digest, sound metrics and a full screen."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

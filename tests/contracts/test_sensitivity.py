@@ -4,8 +4,6 @@ A cell says that the row's result responds to a slower resource, or why it does 
 checks. A path that skips its dominant cost fails here, and so does a new kind of load until it has a row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The markers of settings agree with their descriptions, and a screening changes only the settings that it means to."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

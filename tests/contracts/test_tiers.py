@@ -1,7 +1,5 @@
 """Rules for the tests themselves: none reads a clock, and the fast tier compiles nothing."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

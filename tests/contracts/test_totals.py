@@ -1,7 +1,5 @@
 """Each total of a system has a value in a run in which nothing happened, and an unmeasured one never reads as zero."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

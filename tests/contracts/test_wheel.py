@@ -1,7 +1,5 @@
 """The built wheel is complete, and works in an empty folder without the checkout."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

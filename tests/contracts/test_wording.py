@@ -1,7 +1,5 @@
 """Messages and references say what is so: counts, nested keys, presets and hints."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A request crosses zones only as often as its protocol needs, and a VM's disk stays in the zone of the VM."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """A version that fails only under load is noticed through Shennong, and taken back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

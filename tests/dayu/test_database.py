@@ -1,7 +1,5 @@
 """The configuration database: what a rollout leaves, what a rollback takes back, and snapshots."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

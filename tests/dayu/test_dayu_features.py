@@ -1,8 +1,6 @@
 """D1 to D7 and P4 in a small cell that runs: what Dayu is for, seen from outside. The command of D8 is tested in
 ``tests/cli``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

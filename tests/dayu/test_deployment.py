@@ -1,7 +1,5 @@
 """What must hold of deployment is checked by the versions with which processes start."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

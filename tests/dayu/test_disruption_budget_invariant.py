@@ -1,7 +1,5 @@
 """DY2 counts the members that a group has now."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

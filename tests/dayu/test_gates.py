@@ -1,7 +1,5 @@
 """Which alarms close a gate, and what the reason says."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Rollouts that Dayu would reject are rejected when the scenario is read, with their line."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.dayu.wiring import DayuCell

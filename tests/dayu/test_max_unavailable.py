@@ -1,7 +1,5 @@
 """``max_unavailable`` counts the servers that are already down, and the summary says what a rollout did about them."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

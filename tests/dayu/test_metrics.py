@@ -1,7 +1,5 @@
 """Metrics of Dayu, from made-up facts."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.dayu.metrics import METRICS

@@ -1,7 +1,5 @@
 """Plans of rollouts: order, limits, and what is rejected before anything is touched."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

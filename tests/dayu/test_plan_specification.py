@@ -1,7 +1,5 @@
 """Rollout plans against their specification, on random platforms and releases."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import permutations
 from random import Random

@@ -1,7 +1,5 @@
 """The decision at a gate, without a simulation."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.dayu.rollback import GateDecision, decide_gate

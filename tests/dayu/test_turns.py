@@ -1,7 +1,5 @@
 """Turns: who returns in the middle of a batch waits for it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """The excerpts of "Read the code" exist in the source. A slow test compares the whole page, with its diagrams."""
 
-from __future__ import annotations
-
 import pytest
 
 from docs._generate.code_tour import TEMPLATE, render_excerpts

@@ -15,8 +15,6 @@ The fast tier does all of this except what simulates. The slow tier simulates th
 and the release tier the others.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import glob

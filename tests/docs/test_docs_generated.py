@@ -1,7 +1,5 @@
 """The generated reference is current and complete, and needs no internal ids."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

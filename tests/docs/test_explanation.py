@@ -1,7 +1,5 @@
 """Citations between docs/explanation and the code resolve: paths, definitions, design rules and requirement ids."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

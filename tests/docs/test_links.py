@@ -1,7 +1,5 @@
 """Every relative link, image and anchor in the Markdown files and notebooks resolves in a plain checkout."""
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re

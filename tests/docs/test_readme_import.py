@@ -1,7 +1,5 @@
 """The README's question about larger disks, on a small dump. ``test_docs`` can only parse these commands."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

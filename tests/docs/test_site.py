@@ -1,7 +1,5 @@
 """The built site works offline. These tests build a few small pages with the real ``docs/conf.py``."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

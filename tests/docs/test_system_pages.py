@@ -1,7 +1,5 @@
 """Each system's page says what the system resembles, and shows its processes and a figure from an example."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

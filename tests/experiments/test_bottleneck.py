@@ -1,7 +1,5 @@
 """The waits of repair have their reasons, and the busiest resource of a load is found."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What a load uses: utilisation is a share of capacity, and counts a resource only while it exists."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

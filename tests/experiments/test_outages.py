@@ -1,7 +1,5 @@
 """An outage is the time in which a process cannot serve. The summary and the timeline show it under its own system."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import numpy as np

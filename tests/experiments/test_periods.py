@@ -1,7 +1,5 @@
 """The triggers of a run have their recorded times, and the periods of each system add up to its metric."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

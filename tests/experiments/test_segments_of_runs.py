@@ -1,7 +1,5 @@
 """The screen, segments.csv, the metrics and ``compare`` against an oracle of plain loops, on small random runs."""
 
-from __future__ import annotations
-
 import csv
 import json
 import math

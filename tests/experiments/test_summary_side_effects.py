@@ -1,7 +1,5 @@
 """Lost sessions, unreplicated commits and backup instances are in the summary if any variant has them."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.answer.summary_rows import select_summary

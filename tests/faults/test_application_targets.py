@@ -1,7 +1,5 @@
 """A fault that is meant for a service's workers must hit one."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Faults that wait for a fact or a message: when they fire, whom they hit, and how a check draws them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

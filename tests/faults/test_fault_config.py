@@ -1,7 +1,5 @@
 """Fault models: exactly one trigger, clear rejections, and text that loads to the same value."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

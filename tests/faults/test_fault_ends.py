@@ -1,7 +1,5 @@
 """A fault that has finished has an end, and only a fault that says so lasts for ever."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, get_args
 

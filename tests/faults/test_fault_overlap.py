@@ -1,7 +1,5 @@
 """Overlap: counts and stacks."""
 
-from __future__ import annotations
-
 from feitian_sim.faults.overlapping_faults import Holds, Stack
 
 

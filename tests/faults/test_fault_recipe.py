@@ -1,7 +1,5 @@
 """The recipe for a new fault is one class: its keys, unit and traits, and what it does. It fires without any table."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import ClassVar, Literal
 

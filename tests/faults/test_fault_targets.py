@@ -1,7 +1,5 @@
 """Targets: what they match, how many of them, and what they say when they match nothing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Timing: injections follow their law, and no draw depends on anybody else's."""
 
-from __future__ import annotations
-
 from math import sqrt
 from typing import Any
 

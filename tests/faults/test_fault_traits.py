@@ -1,7 +1,5 @@
 """A fault's class declares its traits. Its name implies none, and an undeclared effect may destroy data."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import ClassVar
 

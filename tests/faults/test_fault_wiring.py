@@ -1,7 +1,5 @@
 """Faults in a running simulation: what they do to the hardware, when, and what the facts say of it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

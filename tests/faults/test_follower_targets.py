@@ -1,7 +1,5 @@
 """Faults aimed at followers and standbys, on the whole platform."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A fault reaches the processes that its target names, or the run warns."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

@@ -1,7 +1,5 @@
 """The severity of a fault can be drawn afresh for each injection, from bounds in the option's own unit."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

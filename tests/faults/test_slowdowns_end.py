@@ -3,8 +3,6 @@
 Work that overlaps a slowdown by the factor f for the time d is delayed by d * (1 - 1 / f), so never by more than d.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

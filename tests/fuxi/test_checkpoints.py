@@ -1,7 +1,5 @@
 """Checkpoints and retry delays, in whole runs of both models."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from pathlib import Path

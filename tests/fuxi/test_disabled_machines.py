@@ -1,7 +1,5 @@
 """A machine that is disabled is granted nothing, and from the instant at which it is enabled it may be."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

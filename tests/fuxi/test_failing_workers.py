@@ -1,7 +1,5 @@
 """Workers and application masters that keep crashing or that hang are replaced, and healthy ones are not."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A whole cell: applications start, get what they ask for, run and end, and the books agree."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """A whole cell in which every kind of process and machine dies: the work is done all the same, and the books agree."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 The first three tests are what such runs have found.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

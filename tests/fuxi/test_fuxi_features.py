@@ -1,7 +1,5 @@
 """The resource half's features, each shown whole: FuxiMasters, Tubos, masters in levels (F1, F4, F11)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial

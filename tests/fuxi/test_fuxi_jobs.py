@@ -1,7 +1,5 @@
 """Jobs of loads: shapes become whole descriptions, and traces become jobs that take the trace's time and resources."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 from typing import Any

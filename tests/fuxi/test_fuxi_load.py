@@ -1,7 +1,5 @@
 """Loads of jobs at a Fuxi that only keeps time: when jobs come, whose they are, and that each is accounted for."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from typing import Any

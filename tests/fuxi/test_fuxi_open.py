@@ -1,7 +1,5 @@
 """What had not ended when a run did counts in Fuxi's metrics: on tables made by hand, and in a cell that is stuck."""
 
-from __future__ import annotations
-
 import math
 from functools import partial
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """What Fuxi must show, on shipped scenarios made shorter: every job of a real trace accounted for, failover, backups."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

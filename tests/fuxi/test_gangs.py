@@ -1,7 +1,5 @@
 """Gangs, reservations, backfilling and the limit on masters, in whole runs of both models."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

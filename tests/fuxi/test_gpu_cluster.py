@@ -1,7 +1,5 @@
 """The pods of Alibaba's GPU cluster as jobs, on the machines of that cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The FuxiMaster learns a machine's health score although routine heartbeats are elided."""
 
-from __future__ import annotations
-
 from tests.support.fuxi.cell_with_apps import Cell, Sweep
 
 

@@ -1,7 +1,5 @@
 """What is wrong with a scenario's Fuxi is said where it stands, with its remedy."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.wiring import FuxiCell

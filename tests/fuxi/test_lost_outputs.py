@@ -1,7 +1,5 @@
 """A job learns of a lost machine when the FuxiMaster declares it lost, also if it has only outputs there."""
 
-from __future__ import annotations
-
 import json
 import math
 import random

@@ -1,7 +1,5 @@
 """The FuxiMaster detects every loss of a machine."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

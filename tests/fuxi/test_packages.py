@@ -1,7 +1,5 @@
 """Packages in a whole cell: they spread from machine to machine, whoever dies, and then are unpacked."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import google_crc32c

@@ -1,7 +1,5 @@
 """A package is used where all its pieces lie and are unpacked, and handed on by who has it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Reported cases of preemption and of the limit on masters, in whole runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.fuxi.runs import MODELS, completions_s, job, simulate, task, write

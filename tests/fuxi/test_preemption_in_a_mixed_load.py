@@ -1,7 +1,5 @@
 """Preemption in a steady load of small and large tasks."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load

@@ -1,7 +1,5 @@
 """What a group is sure of it gets back within one adjustment, and it shows when it does not."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

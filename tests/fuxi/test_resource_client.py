@@ -1,7 +1,5 @@
 """The application's link by hand: a FuxiMaster that is a script, over a real network."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

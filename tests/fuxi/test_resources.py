@@ -1,7 +1,5 @@
 """Resource vectors: whole numbers, and no more of a thing than there is."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """How full a cell is, by the three counts of the Fuxi paper: they differ by what is on its way, and add up."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.facts import UsageSampled
 from feitian_sim.kernel import SECOND
 from tests.support.fuxi.cell_with_apps import CORE, Cell, Sweep

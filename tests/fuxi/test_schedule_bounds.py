@@ -1,7 +1,5 @@
 """Nothing is done sooner than its chain, nor than all machines together could; and both say so when it is."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

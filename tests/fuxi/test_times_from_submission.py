@@ -1,7 +1,5 @@
 """The times of a job count from its submission by the client, as in the workload's row of the table of workloads."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

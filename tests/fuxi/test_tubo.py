@@ -1,7 +1,5 @@
 """Tubo's core by hand: who may start, what is freed and when, what is given up; its accounts in any order of events."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

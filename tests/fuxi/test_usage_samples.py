@@ -1,7 +1,5 @@
 """The usage of a cell is updated from what has changed, and equals a count over all machines and applications."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.messages import MachineUpdates

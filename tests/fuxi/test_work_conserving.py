@@ -1,7 +1,5 @@
 """FX11a compares a waiting request with the free resources that the same FuxiMaster knows of."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

@@ -1,7 +1,5 @@
 """A machine's clock against closed forms, and its inverse against the search for it."""
 
-from __future__ import annotations
-
 import random
 from fractions import Fraction
 

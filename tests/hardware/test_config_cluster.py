@@ -1,7 +1,5 @@
 """The cluster's part of the scenario."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Cores: a FIFO queue before equal servers, freed by the owner's name."""
 
-from __future__ import annotations
-
 from math import factorial, sqrt
 
 import numpy as np

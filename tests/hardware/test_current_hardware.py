@@ -1,7 +1,5 @@
 """Current disks reach their published rates, and RPC threads scale with the cores in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Daemons: a process dies whole (design rule 4) and boots with its machine."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The data centre: names, numbers, samples."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, NoSuchHardware

@@ -1,7 +1,5 @@
 """Clusters of several kinds of machines: from the scenario, and from lists."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Machines: up and down as a whole."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, Daemon, DataCenter, Machine

@@ -1,7 +1,5 @@
 """Memory: what processes hold, leaks, and which process dies when the machine has no more."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, Daemon, DataCenter, Machine

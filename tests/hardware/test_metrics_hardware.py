@@ -1,7 +1,5 @@
 """What is measured of the hardware, from small tables."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Clusters from a machine list: own names, uneven racks, zones and the present fill."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

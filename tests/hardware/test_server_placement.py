@@ -1,7 +1,5 @@
 """Servers of a replicated service stand on different machines, and on different racks while racks suffice."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

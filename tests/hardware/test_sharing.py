@@ -1,7 +1,5 @@
 """Small requests and bulk transfers on one disk or NIC: closed forms, and pieces simulated one by one."""
 
-from __future__ import annotations
-
 from collections import deque
 from functools import partial
 from itertools import cycle

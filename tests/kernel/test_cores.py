@@ -1,7 +1,5 @@
 """The usable cores follow the CPU affinity and the quotas of cgroups."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Distributions against scipy: quantiles and means."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from pydantic import TypeAdapter, ValidationError

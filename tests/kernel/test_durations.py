@@ -1,7 +1,5 @@
 """Durations count what had not ended when the run did, and never look better than the run was."""
 
-from __future__ import annotations
-
 import math
 import pickle
 

@@ -1,7 +1,5 @@
 """The two-level queue: the order of stock SimPy under random programs, and of a sorted list under random entries."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Facts, their digest and their tables."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

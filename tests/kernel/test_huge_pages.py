@@ -1,7 +1,5 @@
 """Huge pages are asked for the heap, and for nothing else."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

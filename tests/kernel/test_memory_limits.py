@@ -1,7 +1,5 @@
 """The memory limits of cgroups are found in the layouts of hosts and containers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The number format, and the labels of metric values."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

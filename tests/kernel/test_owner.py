@@ -1,7 +1,5 @@
 """Design rule 4: a process dies whole."""
 
-from __future__ import annotations
-
 import simpy
 
 from feitian_sim.kernel import Simulation

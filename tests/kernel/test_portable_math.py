@@ -1,7 +1,5 @@
 """The portable functions against arbitrary precision, and scalar against array."""
 
-from __future__ import annotations
-
 import statistics
 
 import mpmath

@@ -1,7 +1,5 @@
 """Draws are keyed by identity and by nothing else."""
 
-from __future__ import annotations
-
 import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Events of one instant come in a drawn order; time, priority and cause still rule."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import permutations
 

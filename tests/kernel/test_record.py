@@ -1,7 +1,5 @@
 """Records: as Python's frozen data classes in all that can be seen."""
 
-from __future__ import annotations
-
 import copy
 import pickle
 from dataclasses import FrozenInstanceError, fields, replace

@@ -1,7 +1,5 @@
 """The clock and queue: stock SimPy programs run unchanged, timers run in SimPy's order."""
 
-from __future__ import annotations
-
 import pytest
 import simpy
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Quantities: exact parsing, rejections with a remedy, and text that parses back."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Admission control in front of RPC handlers, together with at-most-once execution."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu.call import Once
 from feitian_sim.runtime.admission import HandlerAdmissionConfig, make_admission

@@ -1,7 +1,5 @@
 """A call ends exactly once: with a reply, an error in words, a rejection, a reset, or its deadline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A call without an answer leads to what kept the answer away: a death, a pause, a cut, or the same at another server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

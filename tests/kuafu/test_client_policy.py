@@ -1,7 +1,5 @@
 """The client policy against hand calculations, its contract test, and users' classes in a scenario."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from itertools import count

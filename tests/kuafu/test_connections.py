@@ -1,7 +1,5 @@
 """Connections: one to each machine with proxies and one to each process without, opened, shared, closed, made again."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import MINUTE, SECOND
 from tests.support.kuafu.harness import NEED, Echo, Harness
 

@@ -1,7 +1,5 @@
 """A server answers as its release says, and one whose release says nothing costs nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import sqrt

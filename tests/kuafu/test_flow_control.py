@@ -1,7 +1,5 @@
 """K7: credits are conserved, nobody is flooded, nobody is starved, and what is larger than the window still goes."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

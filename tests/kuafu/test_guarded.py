@@ -1,7 +1,5 @@
 """Every call meets the guard: no server can be written that skips it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

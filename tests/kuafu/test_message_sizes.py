@@ -1,7 +1,5 @@
 """A message that carries a list or bytes declares its size; otherwise it would count as 256 bytes."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

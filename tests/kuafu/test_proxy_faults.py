@@ -1,7 +1,5 @@
 """A dead or paused proxy, and other faults that elided heartbeats must not hide."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

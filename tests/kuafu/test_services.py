@@ -1,7 +1,5 @@
 """Services by name or address (K1), balanced (K5), retried, at most once; messages (K2) and explicit receive (K3)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A process closes the session that it has given up, so that no leader waits for itself after an outage of Nuwa."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import noop

@@ -1,7 +1,5 @@
 """One thread applies all writes, so more cores do not raise their rate beyond 1 / ``nuwa.apply_cpu``."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

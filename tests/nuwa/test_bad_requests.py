@@ -3,8 +3,6 @@
 Every test ends with :func:`_continues`: the cell serves others, nothing has been changed, no server has died.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A running Nuwa: files, sessions, watches, elections, through the loss of servers."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """Clients spread over the remaining servers when they fail over, so that one lost server overloads no other."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Elections and sessions after the loss of a leader, with the settings of etcd and ZooKeeper."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load, load_text

@@ -4,8 +4,6 @@ What must hold whatever is cut off: a holder knows that it has lost the office b
 holder to holder, and a resource that knows the tokens takes nothing of an older holder after a newer one's.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

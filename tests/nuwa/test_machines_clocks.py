@@ -1,7 +1,5 @@
 """Sessions under clocks that go wrong: the leader checks silence, and a client its lease, each by its own clock."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import TRUE_RATE_PPB

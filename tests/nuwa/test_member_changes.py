@@ -1,7 +1,5 @@
 """A scenario changes the servers of Nuwa: by orders, and for lost disks. The cell then survives what its size allows."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

@@ -1,7 +1,5 @@
 """What is measured of Nuwa's clients: a service that answers no more is seen, though nothing signals its end."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

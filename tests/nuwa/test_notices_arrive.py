@@ -1,7 +1,5 @@
 """NW10L: each watch is held to what its own read has shown, though a later read is answered first."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

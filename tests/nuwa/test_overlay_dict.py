@@ -1,7 +1,5 @@
 """A dictionary to try changes on leaves its origin as it was."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.nuwa.overlay_dict import OverlayDict

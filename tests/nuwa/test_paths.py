@@ -1,7 +1,5 @@
 """Paths (N2): which are paths at all, what is a directory, where each stands, and what the tree says of a bad one."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.nuwa.commands import Create, Delete, Put

@@ -1,7 +1,5 @@
 """A leader that resumes after a pause declares no session expired whose client was alive."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.nuwa.facts import ContactMade, SessionBootstrapped, SessionExpired, SessionLost

@@ -1,7 +1,5 @@
 """Who allows a read must be the newest leader that had been elected when it was asked."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

@@ -1,7 +1,5 @@
 """A reconnection or a new session replaces the work of the previous one, and each operation ends once."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, NamedTuple
 

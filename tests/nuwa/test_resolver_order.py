@@ -1,7 +1,5 @@
 """A machine's list of a service's servers never goes back to an older one."""
 
-from __future__ import annotations
-
 from feitian_sim.nuwa.discovery import Resolver
 from feitian_sim.nuwa.results import Answer
 

@@ -1,7 +1,5 @@
 """Nuwa's servers are replaced one by one while clients write and read: the cell answers on, and nothing is lost."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise
 from typing import Any

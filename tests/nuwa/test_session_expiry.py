@@ -1,7 +1,5 @@
 """The heap of sessions that may expire, against a search through all sessions."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

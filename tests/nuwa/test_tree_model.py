@@ -4,8 +4,6 @@ The model is a dict of paths and a few lines for each operation, without version
 lists. Commands come twice, snapshots are taken and restored at any moment, and sessions end in the midst.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Values and creators: how large a value may be (N3), and that anybody may read and change what another made (N4)."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.nuwa.commands import Command, Create, Delete, Multi, OpenSession, Put

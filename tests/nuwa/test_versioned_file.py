@@ -1,7 +1,5 @@
 """A file that is written only under the version that its writer knows."""
 
-from __future__ import annotations
-
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from tests.support.nuwa.nuwa_harness import Harness
 

@@ -1,7 +1,5 @@
 """Watches: each fires once per registration and in order; the change of server in between loses and doubles none."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.nuwa.commands import Create, Delete, Put

@@ -1,7 +1,5 @@
 """Retries of a write whose answers are lost are paced by the client, and are not proposed twice at a time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Commands take effect in the order in which an operator has issued them, in every subsystem."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

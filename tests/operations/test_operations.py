@@ -1,7 +1,5 @@
 """Operations of the scenario: what is read, what is rejected and why, and that machines join and leave on time."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Under ``crush`` a server that is down keeps its groups, and one that returns keeps its replicas, in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load

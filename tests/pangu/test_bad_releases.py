@@ -1,7 +1,5 @@
 """A bad release on servers of a cell: clients get right bytes and answers all the same."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import Machine

@@ -1,7 +1,5 @@
 """Groups that move after a loss are no rebalancing, unless the cluster has also gained a disk."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """A cell under failures: detection and re-replication (P3), a master that dies, heartbeats that take no events."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

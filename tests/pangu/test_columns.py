@@ -1,7 +1,5 @@
 """Compact columns against plain arrays."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

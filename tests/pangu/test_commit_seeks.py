@@ -1,7 +1,5 @@
 """The seeks to a log on the same hard disk, in both models, against closed forms and measurements of BlueStore."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

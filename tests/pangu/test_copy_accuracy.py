@@ -1,7 +1,5 @@
 """Repairs and drains against hand calculations, in both models."""
 
-from __future__ import annotations
-
 from textwrap import dedent
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The default throttle follows the disks, and is the same for repair, drains and rebalancing."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

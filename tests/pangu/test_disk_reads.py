@@ -1,7 +1,5 @@
 """Reads and writes of Pangu pay the cost of their disks, in every class and at every size."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

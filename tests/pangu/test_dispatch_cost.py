@@ -1,7 +1,5 @@
 """The cost of a repair or move beside its bytes, in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MIB, MILLISECOND

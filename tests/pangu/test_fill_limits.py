@@ -1,7 +1,5 @@
 """Copies stop at ``pangu.full_at.copies`` and writes at ``pangu.full_at.writes``, in both models and under any policy."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

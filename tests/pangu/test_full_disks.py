@@ -1,7 +1,5 @@
 """Full disks are reported as full, and too few racks or servers are not."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

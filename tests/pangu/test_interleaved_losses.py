@@ -1,7 +1,5 @@
 """An undecodable stripe is lost whole if objects are interleaved over its pieces (``pangu.coding.stripe_unit``)."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

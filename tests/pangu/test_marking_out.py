@@ -1,7 +1,5 @@
 """Under the presets of Ceph, a loss beyond ``mon_osd_min_in_ratio`` assumes an operator."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.marking_out import count_automatic_outs

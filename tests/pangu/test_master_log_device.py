@@ -1,7 +1,5 @@
 """The masters' log does not share a disk with chunks, unless the scenario says so."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Requests beside repair without traffic classes, where a disk serves both in order of arrival."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Overriding a method of one of Pangu's policies or components by a call to ``super()`` keeps the results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache
 from inspect import getmembers_static, isfunction

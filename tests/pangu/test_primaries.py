@@ -1,7 +1,5 @@
 """The map of placement groups names the primary: during a drain, after a crash, and after a failover of the master."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The mechanisms that the presets of Ceph and HDFS need, in both models, against hand values and the testbed."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

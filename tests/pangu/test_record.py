@@ -1,7 +1,5 @@
 """The fields of a record, as Python reads them."""
 
-from __future__ import annotations
-
 from feitian_sim.pangu.record import Record
 
 

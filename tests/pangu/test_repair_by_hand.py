@@ -1,7 +1,5 @@
 """The order and the targets of the repairs of whole runs, in both models."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Summaries and warnings name the real limit of a run, and blame a fault only for what it caused."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.pangu.batched_runs import ONE_CHUNK, ONE_DISK, loaded, reads, run

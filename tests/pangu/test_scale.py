@@ -1,7 +1,5 @@
 """P1 and P5: a cell of tens of millions of replicas lies in arrays, and more servers give more bytes per second."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Whatever the adversary does, members agree; and when it stops, they continue."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tools.histories import adversary

@@ -4,8 +4,6 @@ With catching up and heartbeats for one proposal, without them (they are lost) f
 beyond what can be visited: they are left to the adversary.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.paxos.messages import Fetch, Heartbeat, Learn

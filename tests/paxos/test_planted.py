@@ -1,7 +1,5 @@
 """The tests can fail: each planted bug is found by the adversary in a few trials, or spoils its story."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.paxos.planted import HUNTED, PLAYED

@@ -1,7 +1,5 @@
 """Stories driven by hand: what members say and do, line by line, is what the transcripts keep."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.paxos.stage import Stage

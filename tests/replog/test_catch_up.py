@@ -1,7 +1,5 @@
 """A member catches up from a large snapshot while the leader keeps committing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

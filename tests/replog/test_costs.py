@@ -1,7 +1,5 @@
 """The times of elections, snapshots and restarts, against closed forms and the disk's bandwidth."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from statistics import fmean
 

@@ -1,7 +1,5 @@
 """User-defined quorums: in the protocol, in lint and in the checker."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A member whose disk is in trouble: a torn tail is normal, a damaged journal is a lost disk, a failed sync ends it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

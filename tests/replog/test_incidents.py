@@ -1,7 +1,5 @@
 """Well-known consensus incidents: one broken link without pre-vote, and a leader whose disk stalls."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.replog import ReplogConfig

@@ -3,8 +3,6 @@
 The instants are computed from the clocks' own inverse, so that what is compared is simulated time, which no member sees.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import TRUE_RATE_PPB

@@ -4,8 +4,6 @@ Each disk's sync takes a base time drawn uniformly between one and two times; of
 k / (n + 1) on average (David and Nagaraja, "Order statistics", 2003, sec. 2.1), here with k = n // 2 + 1.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """The steps by which a member is replaced; between any two of them the group has its full majority."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.replog.replacement import choose_next_members

@@ -1,7 +1,5 @@
 """A replicated log on machines: it answers, survives the loss of members, and costs nothing while it is idle."""
 
-from __future__ import annotations
-
 import gc
 from weakref import ref
 

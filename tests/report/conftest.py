@@ -1,7 +1,5 @@
 """A results folder of one run, and one of several, made once for all tests of the report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Outages in the Summary and the figures are those that clients saw, and a figure's data says what it leaves out."""
 
-from __future__ import annotations
-
 import io
 from dataclasses import replace
 

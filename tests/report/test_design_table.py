@@ -1,7 +1,5 @@
 """The screen, the page and the figures of a table of designs."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import replace

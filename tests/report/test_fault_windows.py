@@ -1,7 +1,5 @@
 """The windows of faults are read from facts alone."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

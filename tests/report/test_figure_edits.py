@@ -1,7 +1,5 @@
 """Figures stay right when their caller edits them with matplotlib."""
 
-from __future__ import annotations
-
 from io import BytesIO
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Rules for figures and pages: shares end at 100 %, latencies start at 0, markers are named, six figures are open."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

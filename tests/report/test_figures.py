@@ -1,7 +1,5 @@
 """Figures: the same bytes twice, each with exactly its data, and none without data."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

@@ -1,7 +1,5 @@
 """The figures of a run follow its events, whatever its sampling interval, and its page leads with what it calls."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """The data of the main figures against values that are worked out by hand: in the CSV file, and as drawn on the axes."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

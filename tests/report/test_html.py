@@ -1,7 +1,5 @@
 """The page: self-contained, complete, escaped, and the same numbers as the tables."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

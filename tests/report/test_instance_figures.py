@@ -1,7 +1,5 @@
 """Figures of ECS: hosts by their use, and live migrations, from facts that are made up."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

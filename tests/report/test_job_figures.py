@@ -1,7 +1,5 @@
 """Figures of jobs: what they show is what the facts say, inside the column, the same bytes twice, none without data."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections import defaultdict

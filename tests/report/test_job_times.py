@@ -1,7 +1,5 @@
 """Where the time of jobs went: against closed forms in both models, and as a reader sees it."""
 
-from __future__ import annotations
-
 import random
 import re
 from pathlib import Path

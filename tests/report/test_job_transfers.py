@@ -1,7 +1,5 @@
 """The area under each rate of ``job-transfers`` is the bytes that jobs have moved, in both models."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """`feitian explain` knows the titles, headings, column headers and row labels of real screens."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Every load of every system has the same figures, and ``recovery`` shows the recorded periods."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Figures of monitoring, from made-up alarms and faults: what they show is what the facts and the summary say."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

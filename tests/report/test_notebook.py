@@ -1,7 +1,5 @@
 """The notebooks run as they are committed, and their outputs are committed."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Figures that compare variants: their numbers, their labels, and the choices of the caller."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The summary and the figures of a run in which all workers of OTS pause for 10 s under 50 reads a second."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

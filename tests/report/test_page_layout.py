@@ -1,7 +1,5 @@
 """What the page says about the cluster, the outcome and the variants, and how Chromium lays it out."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

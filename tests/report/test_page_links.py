@@ -1,7 +1,5 @@
 """A page leads on: its links work from ``file://``, its commands work as printed, and it suits a phone and paper."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

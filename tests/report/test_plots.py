@@ -1,7 +1,5 @@
 """What ``run.plot`` gives is a matplotlib Figure: it is saved, changed and shown like any other."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

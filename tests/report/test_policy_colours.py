@@ -1,7 +1,5 @@
 """A placement policy has one colour on all pages, and no two variants of a figure look the same."""
 
-from __future__ import annotations
-
 import re
 from itertools import permutations
 

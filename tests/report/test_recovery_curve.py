@@ -1,7 +1,5 @@
 """The recovery curve starts at the fault and ends with the repair, whenever the samples are taken."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from matplotlib.lines import Line2D

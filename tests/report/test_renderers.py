@@ -1,7 +1,5 @@
 """The renderers lay out any report within the width, and know no kind of study."""
 
-from __future__ import annotations
-
 import random
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Latency over time: the dots of a run, their thinning, and steps that agree with the table of phases."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

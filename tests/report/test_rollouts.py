@@ -1,7 +1,5 @@
 """Rollouts in the report, from made-up facts: a bad version on one machine, then its correction on all."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

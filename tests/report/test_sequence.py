@@ -1,7 +1,5 @@
 """``feitian export sequence``, and the bug report of a failed check, whose commands lead to such a diagram."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """From facts to curves: nothing is lost on the way, and nothing is made up."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.report.data.series import (

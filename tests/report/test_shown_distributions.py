@@ -1,7 +1,5 @@
 """The figure ``cdf`` pools the runs of each distribution that ``show`` names, and Python gets its data."""
 
-from __future__ import annotations
-
 import io
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The main figure and the recovery figure of sweeps and comparisons, checked against their tables."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

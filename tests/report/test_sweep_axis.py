@@ -1,7 +1,5 @@
 """The x axis of a sweep figure is in one of the units in which its values were written."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.report.data.variants import SweepAxis, name_keys

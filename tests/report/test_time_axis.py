@@ -1,7 +1,5 @@
 """Figures over time: the marks of faults, the range of the axis, the width of bins, and gaps where nothing succeeded."""
 
-from __future__ import annotations
-
 import csv
 from itertools import combinations
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Time plots in Chromium: the hover has the values of the CSV files, all plots share a zoom, and labels stay text."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """A report states what was in use, with the value and the origin of each limit."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

@@ -1,7 +1,5 @@
 """The reports of sweeps and comparisons: equal rows, units, and the choice of metrics."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

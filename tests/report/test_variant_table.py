@@ -1,7 +1,5 @@
 """The table of a sweep hides nothing: no workload, no failed request, and no kind of fault or period."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Export of a job as WfFormat: valid by the published schema, and read back as what was written."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

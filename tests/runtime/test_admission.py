@@ -1,7 +1,5 @@
 """Admission control: the queue against the published rules, and the servers that use it under overload."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

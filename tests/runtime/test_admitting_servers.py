@@ -1,7 +1,5 @@
 """Admission control in the FuxiMaster and in Pangu's chunk servers, in whole runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.chunkserver.read_admission import ReadAdmission

@@ -1,7 +1,5 @@
 """Bare machines: the platform comes up on them module by module, by the messages that a restart after a crash sends."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """Orders of one operator: none overtakes an earlier one, whatever becomes of that."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import SECOND, Simulation

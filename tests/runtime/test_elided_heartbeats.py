@@ -1,7 +1,5 @@
 """Elided heartbeats against explicit ones, and after a change of one machine against a review of all."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The health of a replicated log whose rounds carry many commands."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MILLISECOND

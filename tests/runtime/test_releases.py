@@ -1,7 +1,5 @@
 """A release in a scenario says how the processes of a version behave."""
 
-from __future__ import annotations
-
 import pytest
 from pydantic import ValidationError
 

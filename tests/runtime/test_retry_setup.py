@@ -1,7 +1,5 @@
 """The retry helper of set-ups, and the error code of an expired capability."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

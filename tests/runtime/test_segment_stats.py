@@ -1,7 +1,5 @@
 """``divide`` and ``measure`` against an oracle of plain loops, on synthetic runs."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """Servers through restarts, elections and lost answers, as runtime/ has them for all subsystems."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

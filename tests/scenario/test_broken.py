@@ -3,8 +3,6 @@
 A case changes one piece of a good scenario; ``▸`` in the new piece marks the position that the problem must have.
 """
 
-from __future__ import annotations
-
 import pickle
 from pathlib import Path
 

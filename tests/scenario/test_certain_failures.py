@@ -1,7 +1,5 @@
 """What is certain to fail is reported before the run, and an invariant demands only what the scenario promises."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, get_args

@@ -1,7 +1,5 @@
 """A dataset that is stated as a share of the raw capacity."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Expectations: units are converted, and what has no value meets nothing."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`extends`: mappings merge, the rest is replaced, positions stay with the file that says a value."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """``extends: hdfs`` on one rack, and the bandwidth that the moves of its balancer share."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

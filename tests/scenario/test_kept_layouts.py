@@ -1,7 +1,5 @@
 """A layout is built once for the runs that start from it, and no state of a plug-in passes through it between runs."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Commands import only the subsystems that a scenario uses."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """``clients_on`` and ``first_leader``, against latencies that were worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from typing import Any

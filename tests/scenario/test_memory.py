@@ -1,7 +1,5 @@
 """A dataset that cannot fit into memory is rejected before the run starts, and one that fits is not."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

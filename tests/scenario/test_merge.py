@@ -1,7 +1,5 @@
 """One merge rule: a fragment gives the same scenario by every route."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterator

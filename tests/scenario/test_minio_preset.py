@@ -1,7 +1,5 @@
 """``extends: minio`` describes one pool, in which each drive counts with the size of the smallest."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

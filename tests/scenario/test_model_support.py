@@ -1,7 +1,5 @@
 """The batched models run controllers, and reject what they cannot run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import dedent, indent
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Whatever is put in place of whatever: problems with a line, never another error, and good ones round-trip."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """One value of a preset can be changed, wherever a scenario can be changed, and the others stay."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import get_args
 

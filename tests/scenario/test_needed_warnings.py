@@ -1,7 +1,5 @@
 """A warning appears only in a scenario that it concerns."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

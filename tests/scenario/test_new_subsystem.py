@@ -1,7 +1,5 @@
 """A new subsystem takes its own package and one line in a table: Echo, in ``tests/support/echo``."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

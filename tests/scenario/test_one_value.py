@@ -1,7 +1,5 @@
 """A mapping that is one value replaces whole, and every mapping type of the schema is known to be one or not."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, get_args, get_origin

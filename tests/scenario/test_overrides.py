@@ -1,7 +1,5 @@
 """`--set`: any key, values as YAML, what is not there is created, and clear rejections."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

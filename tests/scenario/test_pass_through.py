@@ -1,7 +1,5 @@
 """Overriding a method by a call to ``super()`` changes no result. Pangu's classes are in tests/pangu."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import cache, wraps
 from inspect import isfunction

@@ -1,7 +1,5 @@
 """Waits that the presets of Spark and ZooKeeper take from their products."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """``extends: ceph`` and the other presets, and the relative ``pangu.min_pieces`` that they use."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.metrics.core import measure_latency_s

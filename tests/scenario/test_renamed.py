@@ -1,7 +1,5 @@
 """Every old name in the table is gone, and using it gives an error with its new name, which exists."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

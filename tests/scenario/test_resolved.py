@@ -1,7 +1,5 @@
 """The resolved scenario loads to itself, and its hash names the configuration."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

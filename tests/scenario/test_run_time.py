@@ -1,7 +1,5 @@
 """A preset does not keep lint from recommending the batched model."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import load_text

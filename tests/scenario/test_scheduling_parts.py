@@ -1,7 +1,5 @@
 """``fuxi.schedule``: what is wrong in it is said with its line, and a policy of the user's own is used."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

@@ -1,7 +1,5 @@
 """A placement policy without a bulk method gets a warning when the scenario is loaded."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

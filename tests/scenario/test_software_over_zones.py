@@ -1,7 +1,5 @@
 """Servers, replicas of services and reads of a cluster with zones, and the faults that a check draws there."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading YAML: values as YAML 1.2 means them, positions of keys and values, and what is rejected before it hurts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What can never run is warned of before it is tried, where it stands and with what would be right."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

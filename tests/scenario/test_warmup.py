@@ -1,7 +1,5 @@
 """The warm-up that is found, where there is one to find."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.scenario.platform.wiring import build

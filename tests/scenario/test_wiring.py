@@ -1,7 +1,5 @@
 """A built platform: same seed, same digest; observers change nothing; the user's mistakes stay the user's."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

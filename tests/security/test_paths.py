@@ -1,7 +1,5 @@
 """Hostile results folders, given to every command that takes one: nothing outside changes, and no command crashes."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A bad SQL statement fails alone, and is reported before the run with its file, line and key."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The trust boundary of SECURITY.md: which commands execute a scenario's code, and which files a replay may read."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """Client policy and admission control of OSS, ECS, RDS and ODPS: error codes, deadlines, and writes applied once."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

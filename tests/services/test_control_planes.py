@@ -3,8 +3,6 @@
 The tests of single faults are a sample of ``python -m tests.tools.failovers.roles``.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kuafu import Endpoint

@@ -1,7 +1,5 @@
 """Loads start on healthy services, and what its user has ended is not down."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import RunResult, build, load

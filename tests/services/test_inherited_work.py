@@ -1,7 +1,5 @@
 """A new master finishes work whose window is too short for the random times of ``make failovers``."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

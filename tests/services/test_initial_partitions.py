@@ -1,7 +1,5 @@
 """A preloaded store starts split, so that its load reaches all workers."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Preloaded data costs what written data costs, and tables given by size have the skew of their statistics."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator
 from typing import Any

@@ -1,7 +1,5 @@
 """What the clients of services report when an attempt loses its reply or arrives late."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

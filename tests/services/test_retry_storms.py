@@ -1,7 +1,5 @@
 """Retry storms at 60 % load in OTS and ACE: without a cure goodput stays low after a spike, and each cure restores it."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Metrics of ECS, RDS, ACE, Dayu and Shennong measure what users experience, from the fault, at any sampling period."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A capability that expires during the set-up of a service, while the authority is down, does not abort the run."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

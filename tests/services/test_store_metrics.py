@@ -1,7 +1,5 @@
 """The metrics of OSS, OTS and ODPS count the user's requests, all of them, and nothing else."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The caches of OTS and RDS start in their steady state, and are cold after a crash."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

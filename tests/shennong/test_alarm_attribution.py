@@ -1,7 +1,5 @@
 """SN2 checks an alarm by the samples of the monitor that evaluated it, whichever monitor subscribed last."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated

@@ -1,7 +1,5 @@
 """The life of alarms, against a version that looks at one subject at a time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

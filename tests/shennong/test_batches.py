@@ -1,7 +1,5 @@
 """S2: batches of samples give what single notes give."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario.load import load_text

@@ -1,7 +1,5 @@
 """The part at fault is named first, also when alarms are missing or false."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import combinations
 

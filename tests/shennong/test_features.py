@@ -1,7 +1,5 @@
 """S1 to S5 in a small cell that runs: what Shennong is for, seen from outside."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The Inspector's figures against closed forms, published formulas and sums over everything that happened."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Errors in alarm rules, which are reported with their line before anything is simulated."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A run in which machines keep accounts: it goes as without them, and they hold what happened."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

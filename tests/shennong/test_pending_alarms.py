@@ -1,7 +1,5 @@
 """A new monitor continues pending alarms under the conditions of Prometheus."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Published results of detectors, reached by the rules that scenarios use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

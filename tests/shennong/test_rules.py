@@ -1,7 +1,5 @@
 """The scores of alarm rules, against closed forms and against plain versions of them."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from typing import Any

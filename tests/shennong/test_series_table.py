@@ -1,7 +1,5 @@
 """Samples of several figures, put beside each other for the rules that compare them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

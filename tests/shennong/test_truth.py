@@ -1,7 +1,5 @@
 """Alarms are compared with the faults that happened, as the definitions of the metrics say."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

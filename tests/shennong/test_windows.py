@@ -1,7 +1,5 @@
 """Sliding windows, aggregation at the monitor, and the time to detect that follows from them."""
 
-from __future__ import annotations
-
 import numpy as np
 import pandas as pd
 import pytest

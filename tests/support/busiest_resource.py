@@ -1,7 +1,5 @@
 """Names the busiest resource of a run, for tests of the metrics of utilisation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.experiments.bottleneck import Bottleneck

@@ -4,8 +4,6 @@ The groups are placed with the simulator's CRUSH, which ``tests/pangu/crush`` co
 counted here, group by group.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Runs a scenario for the sentences about its decisions."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.answer.decisions import collect_decisions
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text

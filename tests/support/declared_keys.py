@@ -1,7 +1,6 @@
 """All keys that the models of a scenario declare."""
 
-from __future__ import annotations
-
+from annotationlib import Format, get_annotations
 from collections.abc import Iterator
 from functools import cache
 from typing import Any, get_args
@@ -17,7 +16,7 @@ Key = tuple[type[BaseModel], str]
 @cache
 def declaring_model(model: type[BaseModel], field: str) -> type[BaseModel]:
     """Return the class that declares a field of ``model``: the model itself, or one of its bases."""
-    return next(base for base in model.__mro__ if field in vars(base).get("__annotations__", ()))
+    return next(base for base in model.__mro__ if field in get_annotations(base, format=Format.FORWARDREF))
 
 
 def _models(annotation: Any) -> Iterator[type[BaseModel]]:

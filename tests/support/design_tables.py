@@ -1,7 +1,5 @@
 """Tables of designs that are built by hand, for tests of their reports."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A small scenario whose result is a value that its plug-in obtains: the timeout of the failure detector."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 DETECTION = "pangu.detection_s.max"

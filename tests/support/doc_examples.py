@@ -1,7 +1,5 @@
 """Reads the code blocks and commands of a documentation page."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

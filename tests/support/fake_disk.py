@@ -1,7 +1,5 @@
 """A block file in memory, with fixed times. A crash undoes writes that were not flushed, or tears them."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Generator, Sequence
 from typing import Any

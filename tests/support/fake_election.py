@@ -1,8 +1,6 @@
 """An election without Nuwa, for tests of Pangu alone: the first candidate that lives is elected, its death noticed
 late."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.hardware import Machine

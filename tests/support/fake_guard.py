@@ -1,7 +1,5 @@
 """A guard for tests of Kuafu alone: it lets everybody through, unless a test has said whom it does not."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -5,8 +5,6 @@ takes the emptiest servers, so each holds 12 replicas. The loss of a disk is kno
 100 s. One repair runs at a time, and takes 20 s. Only the bandwidth of the disks delays a request.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 DETECTION_S = 100

@@ -1,7 +1,5 @@
 """What a run reports about its health at the end."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.diagnostic import Severity
 from feitian_sim.scenario.platform.wiring import RunResult
 

@@ -1,7 +1,5 @@
 """Keeps tests of memory independent of what the process already holds."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

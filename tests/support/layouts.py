@@ -1,7 +1,5 @@
 """Single parts of the assessment of a scenario's design."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.planning.capacity.room import measure_room
 from feitian_sim.experiments.planning.capacity.survey import survey_layout
 from feitian_sim.experiments.planning.capacity.survival import measure_survival

@@ -7,8 +7,6 @@
 - ``sample_every`` changes no value by more than 1 %, except those of metrics that are declared as ``sampled``.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds the outside data sets of the manifest in ``$FEITIAN_DATA``."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The context of cells that tests build by themselves, without a scenario."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware import DataCenter

@@ -4,8 +4,6 @@ Unlike :mod:`tests.support.ceph_reports`, this uses nothing of the simulator: it
 or batch of blocks by weight, and then copies them one by one.
 """
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Sequence

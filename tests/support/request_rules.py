@@ -1,7 +1,5 @@
 """Recomputes the table of workloads from ``results.requests`` with pandas, by the rules in incidents.md."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

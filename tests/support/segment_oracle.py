@@ -3,8 +3,6 @@
 It imports none of the code under test. Times are in seconds, and an end of None means that the run ended first.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 from itertools import pairwise

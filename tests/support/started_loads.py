@@ -1,7 +1,5 @@
 """Loads of tests, set up and started."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

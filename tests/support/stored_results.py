@@ -1,7 +1,5 @@
 """Results of long checks, stored so that an interrupted command can be repeated without running them again."""
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Callable
 from functools import cache

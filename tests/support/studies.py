@@ -1,7 +1,5 @@
 """Runs a study with the fields of its parameters, its request and its execution as one list of keywords."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import Any

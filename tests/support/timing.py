@@ -1,7 +1,5 @@
 """What tests use instead of real time, so that none depends on the computer's speed."""
 
-from __future__ import annotations
-
 import cProfile
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The utilisation of a run in memory, as its report shows it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

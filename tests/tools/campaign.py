@@ -5,8 +5,6 @@ options. The name of a log has the seed and the hash of the code, so a command r
 code computed.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -4,8 +4,6 @@
 tests.tools.changed_maps`` with Debian's ``ceph-base`` installed. The tests read only the stored output.
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import json

@@ -5,8 +5,6 @@ twofold difference, and the rest vary any setting. A difference from the baselin
 as within chance. It is wrong if the variants are equivalent, or if fresh runs show the opposite beyond chance.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable, Mapping, Sequence

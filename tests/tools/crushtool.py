@@ -3,8 +3,6 @@
 Run ``python -m tests.tools.crushtool`` with Debian's ``ceph-base`` installed. The tests read only the stored output.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 import tempfile

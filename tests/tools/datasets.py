@@ -4,8 +4,6 @@
 code is 1 if a file is missing or differs.
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import hashlib

@@ -11,8 +11,6 @@ first planned change moved forward so that they happen. Scenarios with a check g
 what a scenario needs beyond that.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import subprocess

@@ -3,8 +3,6 @@
 A recording counts only with the prediction that was stored before it was made, never with a later simulation.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import math

@@ -7,8 +7,6 @@ again, so an interrupted command can simply be repeated. Validations belong to `
 The files of ``check/`` are left out, since the test of their digests runs them whole.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Prints constraints for pip that select the lowest declared version of each direct dependency: ``make wheel-smoke``."""
 
-from __future__ import annotations
-
 import tomllib
 
 from packaging.requirements import Requirement

@@ -5,8 +5,6 @@
 :mod:`tests.support.metric_rules`.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 No wall-clock time is recorded, so that outputs change when the simulation does and not from day to day.
 """
 
-from __future__ import annotations
-
 import re
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The examples and validations that are too large for a release check, and whose size is their point."""
 
-from __future__ import annotations
-
 #: An example or a validation that takes more CPU seconds gets a smaller size, unless it is listed below.
 MAX_EXAMPLE_CPU_S = 20
 MAX_VALIDATION_CPU_S = 120

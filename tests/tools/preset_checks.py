@@ -4,8 +4,6 @@ The presets take turns with ten seeds each, by default once. The scenarios are w
 replays. The exit code is 1 if a seed violates an invariant.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Generates the outputs, the pictures and the evidence of the README: ``make reference ARGS=readme``."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

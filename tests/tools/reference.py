@@ -6,8 +6,6 @@ the table. What ``make examples`` and ``make validate`` have computed with the s
 that fails as an example is not copied. The showcase is not a regression test: that is ``tests/digests.txt``.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import shutil

@@ -6,8 +6,6 @@ that has passed holds for the version, except for its scenarios whose files or d
 again. The exit code is 0 only if nothing is left. The fast and slow tiers are no steps: CI runs them on every commit.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -3,8 +3,6 @@
 ``tests/scenario/test_renamed.py`` checks that each name of the last release still exists, or names its replacement.
 """
 
-from __future__ import annotations
-
 from feitian_sim.experiments.planning.risk.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.metrics import build_metric_table

@@ -4,8 +4,6 @@ Needs PySpark and Java, and about two CPU minutes: ``python -m tests.tools.sql_c
 that no time is spent on a storage format. Each query counts with the fastest of its runs, after the JIT compiler's work.
 """
 
-from __future__ import annotations
-
 import importlib
 import math
 from typing import Any

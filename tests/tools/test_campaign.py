@@ -1,7 +1,5 @@
 """A campaign resumes only from results of the same code, and survives a case that crashes."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from concurrent.futures import ThreadPoolExecutor

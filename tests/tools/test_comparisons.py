@@ -1,7 +1,5 @@
 """The oracle of comparisons accepts a planted difference, and finds a rule that states chance."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.compare.paired import Difference

@@ -1,7 +1,5 @@
 """The table of what can be trusted follows from the validations, and counts only blind predictions of the testbed."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.validation.evidence import classify, read_evidence

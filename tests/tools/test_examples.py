@@ -1,7 +1,5 @@
 """``make examples``: the runner fails when it should."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace

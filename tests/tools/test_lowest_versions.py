@@ -1,7 +1,5 @@
 """The declared dependencies exclude the versions that are known to fail."""
 
-from __future__ import annotations
-
 from tests.tools.lowest_versions import pin_lowest, read_dependencies
 
 

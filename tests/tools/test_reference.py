@@ -1,7 +1,5 @@
 """The showcase in ``results/reference/`` is complete, stamped and small."""
 
-from __future__ import annotations
-
 import csv
 import re
 import runpy

@@ -1,7 +1,5 @@
 """``make release-check`` and ``make validate`` repeat what has failed or is stale, and nothing else."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The figure of the evidence: blind predictions over the recordings of Ceph, HDFS and etcd."""
 
-from __future__ import annotations
-
 import json
 import math
 import statistics

@@ -1,7 +1,5 @@
 """The figure of the validation page: simulated against measured, for every prediction."""
 
-from __future__ import annotations
-
 import numpy as np
 from matplotlib.figure import Figure
 

@@ -5,8 +5,6 @@ where a repeated command and ``make reference`` find them. ``feitian validate NA
 Without names, every validation runs that is not listed in ``on_request.py``.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from concurrent.futures import as_completed

@@ -6,8 +6,6 @@ The resolved scenario in the results must give the same digest, too.
 skips the variants that the log lists as verified by the same code. Results go to temporary folders.
 """
 
-from __future__ import annotations
-
 import argparse
 import io
 import sys

@@ -1,7 +1,5 @@
 """Traces of requests for instances: their meaning, counts equal to the published ones, bad rows named by line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

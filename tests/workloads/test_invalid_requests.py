@@ -1,7 +1,5 @@
 """Each service rejects every request of its table, and the tables have all rejections that need no fault."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.check.run_trial import evaluate_trial

@@ -1,7 +1,5 @@
 """Rates and utilisation do not count the idle time before a load starts or after its planned end."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Loads and systems that run together do not disturb each other: without a fault and at low rates, no request fails."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Load models: open or closed, never both, and what is wrong with a load in its scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """What loads draw: arrivals, popularity and operations follow their laws and depend on nobody else."""
 
-from __future__ import annotations
-
 from math import sqrt
 from typing import Any
 

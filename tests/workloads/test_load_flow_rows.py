@@ -1,7 +1,5 @@
 """Flow traces: exact times, and each bad row named by file and line."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Replay of flows over the network alone."""
 
-from __future__ import annotations
-
 from math import inf
 from pathlib import Path
 

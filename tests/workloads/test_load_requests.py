@@ -1,7 +1,5 @@
 """Requests to one machine's cores: waiting times of M/M/1 and M/M/c against their closed forms."""
 
-from __future__ import annotations
-
 from math import factorial, sqrt
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Loads of the base services: what they count is so, and would be noticed if it were not."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Load shapes: arrivals of every open load against the area under the rate, worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Traces mean what their publishers mean, and a run says which share of their work it has left out."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pyarrow

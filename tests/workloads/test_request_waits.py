@@ -1,7 +1,5 @@
 """The load `requests` separates waiting from service."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Servers that users write in SimPy: ``feitian_sim.Server``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 

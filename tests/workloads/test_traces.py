@@ -1,7 +1,5 @@
 """Traces of jobs: counts equal to the published ones, every row accounted for, bad input named by file and line."""
 
-from __future__ import annotations
-
 import gc
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Z1 to Z3: keys, capabilities that only narrow, and every way in which one is rejected."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import product
 

@@ -1,7 +1,5 @@
 """Invariants of the security service."""
 
-from __future__ import annotations
-
 from feitian_sim.authority.invariants.authorization import (
     AllCallersAreVerified,
     EachVerdictIsRecorded,

@@ -3,8 +3,6 @@
 Each single verdict is compared with a reference model in :mod:`.capabilities`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 

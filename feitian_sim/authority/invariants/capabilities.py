@@ -8,8 +8,6 @@ the tolerance accepts a capability during its whole true lifetime, and at most t
 error shifts both limits by that error; all other rules still apply.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import dataclass

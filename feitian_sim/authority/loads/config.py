@@ -1,7 +1,5 @@
 """Configuration of the ``key-rotation`` load, in which an operator rotates the signing key."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """``key-rotation`` load: an operator periodically requests a key rotation (Zhongkui's ``Rotate``)."""
 
-from __future__ import annotations
-
 from feitian_sim.authority.loads.config import KeyRotationLoad
 from feitian_sim.authority.messages import Rotate
 from feitian_sim.authority.trust_agent import AUTHORITY

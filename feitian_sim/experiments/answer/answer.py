@@ -1,7 +1,5 @@
 """Computes what the report of a run shows (``Answer``). The timeline and the workloads are those of the first run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Chooses among variants by the user's expectations and objective. Nothing else recommends a variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

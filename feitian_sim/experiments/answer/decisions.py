@@ -1,7 +1,5 @@
 """What the simulated systems decided in a run, in the sentences that each declares in ``Subsystem.decisions``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

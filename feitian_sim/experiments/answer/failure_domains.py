@@ -1,7 +1,5 @@
 """Finds the racks or zones that the targets of a fault or an operation fill completely."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass
 from functools import cached_property

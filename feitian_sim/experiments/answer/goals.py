@@ -1,7 +1,5 @@
 """Goals: metric values with the label, direction and category that their declarations give them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

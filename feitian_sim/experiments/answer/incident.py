@@ -1,7 +1,5 @@
 """Collects the timeline of a finished run from its triggers and from the periods that its systems report."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.triggers import list_triggers

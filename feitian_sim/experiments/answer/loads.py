@@ -1,7 +1,5 @@
 """Measures each load of a finished run: in the whole run, and in each of its segments."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 

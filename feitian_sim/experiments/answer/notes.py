@@ -1,7 +1,5 @@
 """Names the values for which a table of loads stands, so that their notes are shown with it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.runtime.limitations import select_names

@@ -1,7 +1,5 @@
 """The one sentence that states a metric of several variants, without a judgement."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.kernel.measures.phrases import capitalize, join_words

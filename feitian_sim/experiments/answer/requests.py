@@ -4,8 +4,6 @@ A request is a fact with a ``load``, a ``start_ns``, and an ``ok`` or an ``error
 needs no declaration to appear in the summary.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Says which part of the requests and chunks the batched model simulated one by one, and what its runs share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from feitian_sim.kernel.measures.metric import Tables, without_kind

@@ -1,7 +1,5 @@
 """The longest time without a success of each operation of each workload: the outages that clients saw."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

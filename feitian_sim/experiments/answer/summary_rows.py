@@ -1,7 +1,5 @@
 """Selects the rows of the summary from those that the systems declare. Runs, sweeps and comparisons all use this rule."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

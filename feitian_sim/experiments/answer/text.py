@@ -1,7 +1,5 @@
 """Words the verdict on an expectation, and names the cluster, its systems and the phases of a run."""
 
-from __future__ import annotations
-
 from pathlib import PurePath
 
 from feitian_sim.experiments.results.summary import Verdict

@@ -1,7 +1,5 @@
 """The triggers of a run: its faults, operations, rollouts, releases and crowds, with their recorded times."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Which sentences and figures would show a withheld metric. They are computed from facts, not from the metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall

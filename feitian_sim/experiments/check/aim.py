@@ -1,7 +1,5 @@
 """What the faults of a check aim at: the systems that it is about, their processes, and the scenario's timeouts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, get_args
 

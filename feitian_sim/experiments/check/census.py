@@ -5,8 +5,6 @@ without invariants: one without faults, and one with fixed faults that shows wha
 the scenario, so a seed gives the same trial in every process.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The steps of a check before and after the search for failing seeds, and its result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path

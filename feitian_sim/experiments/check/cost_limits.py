@@ -3,8 +3,6 @@
 The run simulates every heartbeat, because faults can turn their elision off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

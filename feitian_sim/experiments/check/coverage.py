@@ -12,8 +12,6 @@ A passing check proves nothing about what it never tried, so every possible item
 :class:`Behaviours` is a finer measure without such a list. Its growth shows whether more seeds still reach anything new.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Finds the loads that the faults of a check cannot test, because they complete nothing until the faults are over."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import ceil
 from typing import Any

@@ -1,7 +1,5 @@
 """Writes a minimized failing trial as a scenario file that reproduces the same invariant violation."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

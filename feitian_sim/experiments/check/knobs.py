@@ -3,8 +3,6 @@
 A setting is a dotted key with a value as written in a scenario, so it can be saved and shrunk like a fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import cache

@@ -4,8 +4,6 @@ Rerunning in the same process exposes state left behind by an earlier run. The s
 iteration order of string sets. It runs all seeds, in reverse order, so that each follows other runs than it does here.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

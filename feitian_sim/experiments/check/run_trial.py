@@ -1,7 +1,5 @@
 """Runs one trial with all invariants on and reports the first violation; an unhandled error is a violation, too."""
 
-from __future__ import annotations
-
 import gc
 import traceback
 from collections.abc import Mapping

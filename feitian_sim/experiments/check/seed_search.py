@@ -5,8 +5,6 @@ seeds are run twice in one process and once in another with another ``PYTHONHASH
 and a finding like any other.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Mapping

@@ -9,8 +9,6 @@ A fault may be needed only under this seed, because it merely shifts elections o
 need. So when nothing else can be removed, removing each fault is also tried under some other seeds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

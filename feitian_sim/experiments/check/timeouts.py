@@ -1,7 +1,5 @@
 """Derives the recovery bound of a check from the scenario's timeouts, so that waiting is not mistaken for a stall."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from contextlib import suppress
 from functools import cache

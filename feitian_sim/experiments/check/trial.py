@@ -5,8 +5,6 @@ to a file and shrunk entry by entry. The typed scenario that runs is built from 
 All random choices are made here, before the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property

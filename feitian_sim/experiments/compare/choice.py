@@ -6,8 +6,6 @@
 - A *name* is what the sentences of the report call a variant.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.choice import (

@@ -4,8 +4,6 @@ A comparison is executed like a sweep. With a target precision, runs are added u
 interval is narrow enough for every variant; finished runs are kept.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

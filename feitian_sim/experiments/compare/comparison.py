@@ -1,7 +1,5 @@
 """A comparison: every metric of every variant, and its paired difference to the baseline."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The files of a comparison: the content of comparison.json, and comparison.csv."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import asdict
 from pathlib import Path

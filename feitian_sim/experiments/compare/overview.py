@@ -1,7 +1,5 @@
 """The sections of a comparison's main table, from comparison.json, for the report and for overview.csv."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -6,8 +6,6 @@ differences share the baseline, so their correlation is one half. Quantiles and 
 bootstrap intervals (Efron, JASA 82, 1987), with Bonferroni's correction for several variants.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Adds to a comparison what only its study knows: the conditions, and values from the facts of its runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

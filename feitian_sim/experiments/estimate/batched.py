@@ -1,7 +1,5 @@
 """Estimates how many repairs a run needs in Pangu's batched (bulk repair) model, without simulating it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import log1p
 from typing import Any

@@ -6,8 +6,6 @@ at a fixed cost each. There is no error bound: other work that starts after the 
 early is overestimated.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.estimate.batched import estimate_batched_repairs

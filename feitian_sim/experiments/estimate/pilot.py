@@ -4,8 +4,6 @@ The cost of an event depends on the machine, the scenario and the version of thi
 kept in a table.
 """
 
-from __future__ import annotations
-
 import resource
 import sys
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 In these dumps, ``kb`` fields are KiB, and the weights in a CRUSH map are TiB in 16.16 fixed point.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence

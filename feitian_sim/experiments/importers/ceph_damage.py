@@ -1,7 +1,5 @@
 """Collects the damage in a Ceph dump. Damage to what the chosen pool needs refuses the import; the rest is a warning."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The simulator has to hash them anyway. It then adds what the import has left out: see ``complete_pools``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from functools import cache

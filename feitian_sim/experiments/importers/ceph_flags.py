@@ -3,8 +3,6 @@
 :mod:`feitian_sim.pangu.crush.flags` says what each does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

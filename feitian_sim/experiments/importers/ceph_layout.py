@@ -1,7 +1,5 @@
 """Decides which pools and upmaps the map file of a Ceph import has, and how they fill its disks."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from contextlib import nullcontext

@@ -4,8 +4,6 @@ A *group* is a placement group. ``damage`` collects the errors of malformed entr
 the health of the cluster.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set

@@ -1,7 +1,5 @@
 """Finds the bucket that contains each row of a text tree: by the indentation, or where that is lost, by the types."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise

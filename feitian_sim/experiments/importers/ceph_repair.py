@@ -8,8 +8,6 @@ Ceph deletes a group from its former OSD once the group has moved. So an OSD tha
 has, and only the groups that are moving at that moment are listed twice.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

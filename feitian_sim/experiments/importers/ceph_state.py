@@ -4,8 +4,6 @@ A damaged statistic is treated as absent: nothing here refuses an import. Source
 in the Ceph documentation.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

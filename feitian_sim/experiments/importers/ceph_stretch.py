@@ -3,8 +3,6 @@
 Sources: "Stretch Clusters" and "Individual Stretch Pools" in the Ceph documentation.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Set
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The columns differ between releases, and pasting often loses their alignment, so
 to two or three digits there; the weight and the percentage of use have more.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from pathlib import Path

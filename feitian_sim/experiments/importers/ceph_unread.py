@@ -1,7 +1,5 @@
 """Accounts for the fields of a Ceph dump that the import has not read, starting with those that change behaviour."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

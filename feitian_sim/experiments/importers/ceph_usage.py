@@ -4,8 +4,6 @@ The used bytes of the disks are the only total that includes metadata and exclud
 may still count those. So these statistics only divide the used bytes among the pools.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

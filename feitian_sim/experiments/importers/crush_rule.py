@@ -3,8 +3,6 @@
 Sources: Weil et al., SC 2006, algorithm 1; "CRUSH Maps" and "CRUSH MSR" in the Ceph documentation.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

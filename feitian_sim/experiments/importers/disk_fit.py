@@ -1,7 +1,5 @@
 """Fits the disk model to measurements, and repeats a measurement on the simulated disk."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads the input of an importer. It is not trusted: every error names the file and the field."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import math

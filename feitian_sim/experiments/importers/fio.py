@@ -1,7 +1,5 @@
 """Imports results of fio: a scenario whose disk is fitted to them, and a comparison of measured with simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

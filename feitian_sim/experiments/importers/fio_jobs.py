@@ -1,7 +1,5 @@
 """The jobs in the JSON output of fio: their options, and which of them ran at the same time."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Reads the JSON output of fio: one measurement for each group of jobs that ran together."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

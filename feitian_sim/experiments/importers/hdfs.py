@@ -1,7 +1,5 @@
 """Imports ``hdfs dfsadmin -report`` as a storage cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from copy import copy
 from dataclasses import replace

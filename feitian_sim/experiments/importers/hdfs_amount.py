@@ -1,7 +1,5 @@
 """The amount of data that an HDFS cluster has once its repairs and decommissionings are complete."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

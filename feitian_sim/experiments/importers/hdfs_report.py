@@ -1,7 +1,5 @@
 """Reads ``hdfs dfsadmin -report`` of Hadoop 1 to 3. Source of the format: ``DatanodeInfo.getDatanodeReport``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The result of an importer, and how it is written: a commented scenario and its machine list."""
 
-from __future__ import annotations
-
 import csv
 import io
 import os

@@ -1,7 +1,5 @@
 """Imports ``kubectl get nodes -o json`` as a cluster that Fuxi schedules."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

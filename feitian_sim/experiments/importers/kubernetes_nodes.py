@@ -1,7 +1,5 @@
 """Reads one node of ``kubectl get nodes -o json``: its resources, and whether it takes ordinary pods."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """What the cluster importers share: safe names, failure domains, and the scenario of a storage cluster."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -1,7 +1,5 @@
 """What a dump says about its cluster at the moment it was taken. The scenario describes that cluster once healed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kernel.number_format import format_quantity, pluralize

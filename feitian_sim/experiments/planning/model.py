@@ -3,8 +3,6 @@
 A level is one of ``disk``, ``machine``, ``rack``, ``power_domain`` and ``zone``, and a unit is one member of a level.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum

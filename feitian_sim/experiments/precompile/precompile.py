@@ -3,8 +3,6 @@
 The locks and checksums of :mod:`feitian_sim.kernel.jit.cache` make this safe beside other processes, and if it is killed.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable

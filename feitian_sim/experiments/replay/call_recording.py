@@ -3,8 +3,6 @@
 Runs are deterministic, so ordinary runs need not store RPCs and have no recording overhead.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 

@@ -1,7 +1,5 @@
 """Formats a causal chain as lines, showing long steps individually and summarizing consecutive short ones."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

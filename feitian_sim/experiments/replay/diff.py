@@ -5,8 +5,6 @@ its folder with the current code, recording the events in the range where the ch
 that does not match the stored checkpoints (the code has changed) is rejected, because it would describe a third run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

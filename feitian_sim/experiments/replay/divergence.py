@@ -6,8 +6,6 @@ if their time, owner, handler or arguments differ, or if they emitted different 
 compared without regard to their order, as in the digest.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

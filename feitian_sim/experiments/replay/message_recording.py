@@ -1,7 +1,5 @@
 """Records the messages of a time window, with their senders, receivers and arrivals, while a run is repeated."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable

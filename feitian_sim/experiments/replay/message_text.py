@@ -1,7 +1,5 @@
 """Formats a message as a short text with its fields, such as ``Put(key=12, version=257)``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import fields, is_dataclass
 from enum import Enum

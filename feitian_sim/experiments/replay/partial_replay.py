@@ -3,8 +3,6 @@
 The digest covers a whole run, so a replay that stops early is compared with the stored facts instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf

@@ -1,7 +1,5 @@
 """Lists the runs of a results folder and loads them for replay, to recover details that were not stored."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path

@@ -8,8 +8,6 @@ A folder of other code is compared in the same way, and is verified only if this
 hashes tell files that have changed from those that this version writes differently.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import math

@@ -4,8 +4,6 @@ Runs are deterministic, so causes are recorded in a replay, and ordinary runs ha
 soon after the event, unless the chain has a call that is still unanswered: a late answer tells what held the server up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -9,8 +9,6 @@ file. A file is never written in place, so a hard link cannot carry a write out 
 the folder while a command runs is outside this boundary.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import stat

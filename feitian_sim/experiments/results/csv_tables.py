@@ -4,8 +4,6 @@ A spreadsheet computes a cell that starts with ``=``, ``+``, ``-`` or ``@``, als
 an apostrophe before it, and the loader removes that again. A negative number is written as it is.
 """
 
-from __future__ import annotations
-
 import csv
 import math
 import re

@@ -5,8 +5,6 @@ fact with the number of the event that emitted it. ``event-lines.parquet`` has e
 its texts are dictionary-encoded and its numbers delta-encoded, so that an event takes a few bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass

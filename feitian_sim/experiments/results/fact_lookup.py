@@ -5,8 +5,6 @@ an ``owner`` named after the load, such as ``pages-7``; a fact about a job or a 
 kind of load is found as soon as it emits facts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path

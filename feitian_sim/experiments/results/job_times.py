@@ -1,7 +1,5 @@
 """Where the time of a run's jobs went, by template and task (``docs/how-to/run-jobs.md`` has the rules)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

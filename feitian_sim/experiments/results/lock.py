@@ -3,8 +3,6 @@
 The kernel frees the lock when its process ends, however it ends, so a killed run never blocks the next.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 from pathlib import Path

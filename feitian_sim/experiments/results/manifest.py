@@ -1,7 +1,5 @@
 """The manifest of a results folder, which records the results' origin and how to reproduce them."""
 
-from __future__ import annotations
-
 import os
 import platform
 import shlex

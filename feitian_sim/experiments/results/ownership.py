@@ -1,7 +1,5 @@
 """Distinguishes the files that a study wrote into its folder from those that a user added or edited."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import suppress

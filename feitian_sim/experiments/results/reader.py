@@ -7,8 +7,6 @@ demand. Running the same scenario again gives the same facts; if the folder has 
 results, reading facts raises an error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path

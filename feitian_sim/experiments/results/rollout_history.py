@@ -1,7 +1,5 @@
 """History of the rollouts of a run, read from its facts: their batches, gates and outcomes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import Annotated, Any

@@ -4,8 +4,6 @@ Both are raised as KeyboardInterrupt (SIGTERM as its subclass :class:`Terminated
 swallows. A simulated process may still swallow an exception, so the signal is also remembered and checked between events.
 """
 
-from __future__ import annotations
-
 import signal
 import sys
 import threading

@@ -6,8 +6,6 @@ others, and their number is given. Where an operation of some run had not ended,
 interval has no upper limit.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ Only files that the same study wrote are deleted. A file that a user added or ed
 ``<folder>.earlier-N`` if it would replace a result or be taken for one.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

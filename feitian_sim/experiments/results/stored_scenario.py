@@ -1,7 +1,5 @@
 """The scenario in a results folder: stores its small input files, and loads it without trusting the folder."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any

@@ -6,8 +6,6 @@ it holds in every run. Its reported value is then the mean; otherwise it is the 
 expectation failed or was undecided.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence

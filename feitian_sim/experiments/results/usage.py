@@ -1,7 +1,5 @@
 """What was in use during an activity of a run: its repair, drains, rebalancing or load."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The file in a run's folder that says what was in use."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field

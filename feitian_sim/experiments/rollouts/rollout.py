@@ -6,8 +6,6 @@ to the next gate. So a rollout can be left and resumed, and its last run has the
 advance.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass

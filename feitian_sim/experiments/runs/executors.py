@@ -5,8 +5,6 @@ restart. A run whose process is killed twice is given up. Dask workers are used 
 can be on any machine that can access the results folder.
 """
 
-from __future__ import annotations
-
 import gc
 import multiprocessing
 import os

@@ -4,8 +4,6 @@ Tasks refer to user classes by file, so they do not need that module. Importing 
 ``if __name__ == "__main__"``, and start the same study in each worker.
 """
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Iterator

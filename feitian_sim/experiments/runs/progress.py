@@ -5,8 +5,6 @@ a few times a second, so that reports cost nothing. No time left is predicted: t
 too much within a run.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ dead), the result of the first to finish is kept, and a killed run leaves only a
 facts that it had flushed.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -5,8 +5,6 @@ would import a ``feitian_sim`` folder found there. So children get the parent's 
 Processes started elsewhere, such as Dask workers on other machines, are checked by the hash of their code.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator, Sequence

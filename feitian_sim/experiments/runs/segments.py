@@ -3,8 +3,6 @@
 Each run stores its own rows, and a study joins them. The cuts differ between runs, so rows are never averaged or paired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 Wall and CPU time are read here, outside the simulation, and never reach it.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The requests of each workload of a stored run, as the table of workloads counts them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum

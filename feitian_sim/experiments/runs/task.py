@@ -4,8 +4,6 @@ A process needs only the task and the files that it names. So a worker in anothe
 same as the parent would.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext

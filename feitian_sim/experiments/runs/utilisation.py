@@ -1,7 +1,5 @@
 """Collects what was in use during a run, with the effective value and the origin of each limit."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

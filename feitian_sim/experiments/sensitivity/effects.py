@@ -1,7 +1,5 @@
 """The size of a change of a metric, and whether it is more than chance."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from itertools import combinations

@@ -1,7 +1,5 @@
 """What a screening has found: the content of ``sensitivity.json``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Chooses the metric of a sensitivity study."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 

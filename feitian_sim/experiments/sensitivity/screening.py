@@ -8,8 +8,6 @@ Groups are first eased, which finds what binds without causing an overload. The 
 nearly binds, and settings that bind together. Remaining runs go to single settings of unknown direction.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 All variants get the same changes and the same random draws, so each change also tests their ranking.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The answer of a sensitivity study, as sentences."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Finds the axes of a study that would have no effect: those that another overwrites, and those that are left out."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain, combinations, product

@@ -1,7 +1,5 @@
 """The tasks on which the answer of a study rests, and the grouping of their diagnostics: "in 3 of 8 runs"."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ A run without requests, the probe, finds how long the repair or the rebalancing 
 so that their samples and their requests are spent on the incident. If that is too short, their length is doubled.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Mapping, Sequence

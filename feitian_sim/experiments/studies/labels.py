@@ -1,7 +1,5 @@
 """Short text for the values of an axis, which are stored in the syntax of ``--set``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import Enum, auto
 from functools import lru_cache

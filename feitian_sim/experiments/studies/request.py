@@ -1,7 +1,5 @@
 """The request of a study: everything that determines its results. It is stored as ``plan.json`` before the first run."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """What a kind of study receives from the runner, and what it returns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

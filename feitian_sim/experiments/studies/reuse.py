@@ -1,7 +1,5 @@
 """Decides whether the runs in an earlier results folder are valid for a study."""
 
-from __future__ import annotations
-
 import platform
 from dataclasses import dataclass
 from hashlib import sha256

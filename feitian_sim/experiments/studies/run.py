@@ -3,8 +3,6 @@
 A violated invariant ends the study: the results up to the violation are stored, marked as failed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ wrote them (:mod:`.reuse`). Other earlier results are kept beside the new ones.
 Whatever stops a study, its finished runs stay in a folder that cannot be taken for a complete result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import asdict, replace

@@ -1,7 +1,5 @@
 """Finds the folder of a study, finished or not, and reads its status without changing it."""
 
-from __future__ import annotations
-
 import fnmatch
 import json
 import os

@@ -3,8 +3,6 @@
 All points use common random numbers: there is one seed, and the runs are its substreams.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import math

@@ -1,7 +1,5 @@
 """Warnings about variants whose comparison would not show what the user wants to know."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.experiments.studies.incidents import list_rebalancer_settings

@@ -4,8 +4,6 @@ A mean over a whole run equates a deep, short dip with a shallow, long one. So e
 the run's own repair, drain, rebalancing or rollout. Single phases are never paired, since they differ between runs.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

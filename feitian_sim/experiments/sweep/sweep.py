@@ -4,8 +4,6 @@ Every run is a separate task, and gives the same results in any process. A faile
 reports it at the end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path

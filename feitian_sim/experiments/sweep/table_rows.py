@@ -1,7 +1,5 @@
 """Lists the rows of the table of variants, which sweeps and comparisons share. Nothing is ranked or left out to fit."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """How close the predictions are to the measurements, whatever tolerance each row states."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

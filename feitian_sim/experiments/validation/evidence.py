@@ -3,8 +3,6 @@
 ``make reference`` computes them from the validations. They are shipped, so that a report can show them offline.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass

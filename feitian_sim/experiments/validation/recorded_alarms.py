@@ -4,8 +4,6 @@ The labels of the series mark the real faults. Each sample is classified by whet
 is a fault.
 """
 
-from __future__ import annotations
-
 import json
 from datetime import datetime
 from pathlib import Path

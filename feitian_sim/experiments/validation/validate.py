@@ -4,8 +4,6 @@ Every scenario under ``scenarios/validation`` has a ``validation:`` section. It 
 results, and each of its quantities is compared with the published number or the closed form.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

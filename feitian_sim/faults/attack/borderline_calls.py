@@ -14,8 +14,6 @@ Time and revocation calls may be allowed. They change nothing, and invariants ZG
 must be denied, and each is recorded as a fact, like other attack attempts (:mod:`.attack`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

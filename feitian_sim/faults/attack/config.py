@@ -1,7 +1,5 @@
 """Configuration of ``attack``, a compromised machine."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """Facts of the ``attack`` load."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -7,8 +7,6 @@ with the reason for its denial; a successful attempt counts as unauthorised acce
 capabilities are in :mod:`.borderline_calls`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

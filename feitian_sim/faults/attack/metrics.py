@@ -1,7 +1,5 @@
 """Metrics of the ``attack`` load."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Metric, count
 
 _ATTEMPT = "zhongkui.attempt"

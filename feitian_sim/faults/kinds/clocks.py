@@ -4,8 +4,6 @@ When faults overlap, wall clock offsets add up. A clock's rate is 0 during any f
 sets it, if there is one.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated, ClassVar, Literal
 

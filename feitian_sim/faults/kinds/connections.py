@@ -1,7 +1,5 @@
 """Faults of connections: reset by a middlebox, or half-open because one end forgot them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from fnmatch import fnmatchcase
 from typing import ClassVar, Literal

@@ -3,8 +3,6 @@
 The damage of an instantaneous fault remains until it is repaired.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

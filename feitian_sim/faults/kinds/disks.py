@@ -1,7 +1,5 @@
 """Faults of disks themselves: permanently failed, slow, full, hanging, rejecting or failing IO."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated, ClassVar, Literal
 

@@ -4,8 +4,6 @@ The terms are those of the simulators of FoundationDB and TigerBeetle. A link th
 ends.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """Faults of machines."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated, ClassVar, Literal
 

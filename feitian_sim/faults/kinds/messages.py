@@ -1,7 +1,5 @@
 """Faults of individual messages, random or listed: loss, delay, duplication, reordering and corruption."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from typing import Annotated, Any, ClassVar, Literal
 

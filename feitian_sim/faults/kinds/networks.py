@@ -1,7 +1,5 @@
 """Faults of switches and links. The effects of overlapping faults on a link add up."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import prod
 from typing import Annotated, ClassVar, Literal

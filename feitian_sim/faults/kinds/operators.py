@@ -1,7 +1,5 @@
 """Operator-caused faults: a rolling restart that does not wait for the service to be healthy."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar, Literal, Self

@@ -1,7 +1,5 @@
 """Network partitions: groups of machines that cannot reach each other. Concurrent partitions all apply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import ClassVar, Literal

@@ -1,7 +1,5 @@
 """Power faults: a whole zone or rack, a power strip (PDU) in a rack, and a cluster-wide brownout."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import ClassVar, Literal
 

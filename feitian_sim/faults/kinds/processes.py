@@ -1,7 +1,5 @@
 """Faults of single processes: killed, paused, slowed, crashed at a durable write, or crash-looping."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from typing import Annotated, ClassVar, Literal, Self

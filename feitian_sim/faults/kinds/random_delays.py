@@ -4,8 +4,6 @@ They widen the windows between two steps of a protocol, which are otherwise micr
 :attr:`Simulation.delays`; a run without such a fault only tests that this is empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal, get_args
 

@@ -6,8 +6,6 @@ Failures", OSDI 2014). The fault acts in the server's proxy, as the fault inject
 that callers also get without it, never reorders the messages that arrive, and does not hit one-way messages.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """The random fault sampler for ``feitian check``: it picks fault times, targets and severities."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from math import sqrt

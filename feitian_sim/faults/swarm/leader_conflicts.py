@@ -3,8 +3,6 @@
 They are used only in scenarios with leader-election groups.
 """
 
-from __future__ import annotations
-
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, Line
 
 

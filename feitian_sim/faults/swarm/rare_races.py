@@ -1,7 +1,5 @@
 """Random faults that exercise rarely used code paths. One injection may consist of several faults."""
 
-from __future__ import annotations
-
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, Line
 
 CHUNK_SERVERS = "pangu.chunkserver"

@@ -8,8 +8,6 @@ These faults all end with the first phase of the check. Afterwards a set of mach
 of every leader-election group stays healthy; the other machines may stay broken permanently.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType

@@ -5,8 +5,6 @@ waits for something that a server does, and is injected right after it (Lu et al
 "FATE and DESTINI", NSDI 2011). Like all faults of the first phase they lose no disk, and are over when that phase ends.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

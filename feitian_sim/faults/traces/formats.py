@@ -8,8 +8,6 @@
 * ``lanl``: node failures of LANL systems with the time that each was down; a system stands for a rack.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType

@@ -15,8 +15,6 @@ machines onto the cluster depend on the whole file and on nothing else, so that 
 A row that hits a disk that has failed already and is not yet replaced has no effect in the run, and is counted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Parses the CSV rows of a failure trace into times and locations. Bad rows are reported with their line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

@@ -7,8 +7,6 @@ that must survive is in Nuwa, with the workers, or known to the FuxiMaster. A ki
 :class:`~feitian_sim.fuxi.appmaster.resource_client.ResourceClient` first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol

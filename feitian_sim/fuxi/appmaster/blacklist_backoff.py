@@ -5,8 +5,6 @@ application has waited for workers in vain. The wait doubles from ``fuxi.retry``
 Kubernetes' CrashLoopBackOff. After a hung worker it is ``fuxi.probe_timeout``, because another try may cost that much.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.fuxi.config import FuxiConfig

@@ -1,7 +1,5 @@
 """The worker and resource actions that an application master's decision logic returns."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

@@ -1,7 +1,5 @@
 """An application master's calls to Tubos and worker runtimes, retried until answered or the machine is lost."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -11,8 +11,6 @@ sides count -1. The client corrects that to 0 at once, and the application retur
 which units really run a process, and return the unused ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol
 

@@ -8,8 +8,6 @@ timeout.
 It also probes the machines that run its workers (:mod:`..prober`), and clears a blacklist that blocks the application.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial

@@ -3,8 +3,6 @@
 Starting and ending processes take their configured times. Messages, decisions and writes to Nuwa take none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

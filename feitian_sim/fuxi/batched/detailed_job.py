@@ -1,7 +1,5 @@
 """Runs a job by the JobMaster's real logic, with events in place of its messages and its workers' processes."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator

@@ -6,8 +6,6 @@ follows the bytes rather than producers times consumers, and real disks carry th
 network (:mod:`..job.output_cache`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import chain

@@ -1,7 +1,5 @@
 """What the batched model leaves out of a job or a run: errors, and notes for the run's warnings."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import LeftOut
 from feitian_sim.fuxi.job.data_program import DataProgram

@@ -1,7 +1,5 @@
 """Checks of ``fuxi.model``: what the batched model leaves out, and when it would save much time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The machines of the batched model: which are slow, down or cut off, and when the FuxiMaster notices."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol

@@ -1,7 +1,5 @@
 """The time that a new JobMaster loses on unreachable Nuwa servers before it has a session."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from feitian_sim.authority.config import ZhongkuiConfig

@@ -5,8 +5,6 @@ instances together. No instance can fail or straggle here, so the only decisions
 :mod:`~feitian_sim.fuxi.job.task_master` about the number of workers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The scenario's ``fuxi`` section: masters, machine resources, process startup and machine blacklisting."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, PrivateAttr, field_validator, model_validator

@@ -1,7 +1,5 @@
 """The ``jobs`` part of Fuxi's configuration: snapshots, retries, blacklists, backup instances, shuffles, costs."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

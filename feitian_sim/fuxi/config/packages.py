@@ -1,7 +1,5 @@
 """Configuration of Fuxi's software packages, the binaries that workers need."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

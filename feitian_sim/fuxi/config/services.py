@@ -1,7 +1,5 @@
 """Configuration of services: leases of workers, failures, checks for hot spots, and retries of clients."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

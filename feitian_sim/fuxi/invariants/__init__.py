@@ -1,7 +1,5 @@
 """Invariants of Fuxi."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.fuxi.invariants.disabled_machines import DisabledMachinesReturn

@@ -1,7 +1,5 @@
 """Liveness invariant: machines that Fuxi has disabled are eventually enabled again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 

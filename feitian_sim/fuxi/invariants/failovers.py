@@ -1,7 +1,5 @@
 """Failover invariant (FX8): a master or Tubo crash neither kills nor duplicates healthy processes."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Invariants of gangs: they start together, and do not continue without a member (FX24, FX25)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 

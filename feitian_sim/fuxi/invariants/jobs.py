@@ -1,7 +1,5 @@
 """Invariants of Fuxi's jobs: task order, exactly-once commits, restarts, completion (FX4-6, 10j, 11)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, ClassVar
 

@@ -1,7 +1,5 @@
 """Invariants of the end of an application: its outcome is true (FX21), and it leaves nothing behind (FX22)."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Invariants of the files that jobs write (FX29, FX30). They follow each file through the log of Pangu's master."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

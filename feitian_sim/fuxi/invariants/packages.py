@@ -1,7 +1,5 @@
 """Invariants of packages: complete before use, sent only by machines that have them (FX15, FX16)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

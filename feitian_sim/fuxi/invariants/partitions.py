@@ -4,8 +4,6 @@ Ownership is derived from the workers, not from their master. A worker owns a pa
 that it has dropped it, or until its lease has expired by its own clock: a paused process reports nothing.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

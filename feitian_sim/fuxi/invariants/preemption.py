@@ -1,7 +1,5 @@
 """Invariants of preemption: the order of the victims, and that each is needed (FX3, FX28)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

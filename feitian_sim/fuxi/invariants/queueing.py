@@ -1,7 +1,5 @@
 """Invariants of the FuxiMaster's queue: reservations, backfilling and the limit on masters (FX26, FX27)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

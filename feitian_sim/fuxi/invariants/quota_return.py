@@ -1,7 +1,5 @@
 """Invariant FX2g: a quota group gets its guaranteed minimum back from the groups that borrowed it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Invariants of Fuxi's resources: machines, quota, accounting, processes, disabled machines (FX1-2, 8-12)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.config import CheckConfig

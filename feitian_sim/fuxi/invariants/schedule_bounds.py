@@ -4,8 +4,6 @@ These are Graham's two bounds on list schedules (SIAM J. Appl. Math. 17, 1969). 
 instance takes at least its sampled compute time, since faults only slow machines down, and startup and IO add to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

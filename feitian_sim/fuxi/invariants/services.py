@@ -3,8 +3,6 @@
 They are evaluated from what workers do and clients receive, not from the ServiceMaster's table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, ClassVar
 

@@ -1,7 +1,5 @@
 """Invariant against waste: jobs reuse their workers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 

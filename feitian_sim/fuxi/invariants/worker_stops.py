@@ -1,7 +1,5 @@
 """Invariant for worker stop commands, which may arrive before the matching start commands."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

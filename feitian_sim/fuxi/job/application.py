@@ -1,7 +1,5 @@
 """Jobs as a kind of application: creates the JobMaster in a process that a Tubo has started."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

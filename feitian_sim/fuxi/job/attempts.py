@@ -4,8 +4,6 @@ Each attempt has one fact: ``fuxi.instance_ended`` without ``is_repeat``, ``fuxi
 ``fuxi.instance_open``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -5,8 +5,6 @@ finished, so their mean runtime is known. The straggler has run several times as
 the user's normal runtime, which exempts instances that simply have a large input.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.fuxi.config.jobs import BackupConfig

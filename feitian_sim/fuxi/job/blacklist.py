@@ -12,8 +12,6 @@ With ``enabled: false``, failed instances never count and no machine is reported
 its workers hang or end before they get an instance: no limit on attempts would end those retries.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config.jobs import BlacklistConfig
 
 

@@ -7,8 +7,6 @@ its unfinished instances have written. All times are those of a healthy machine.
 Checkpoints are in shared storage outside the cell, so they outlast workers and JobMasters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ read from the wrong place changes the job's result. The JobMaster plans with the
 (:class:`~.program.TaskProgram`), but transfers, disks and CPUs are charged the real amounts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping, Sequence
 from typing import Any, Protocol, runtime_checkable
 

@@ -5,8 +5,6 @@ Errors that do not depend on the cell are reported here, with the name of the ta
 checks the description against a cell.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from difflib import get_close_matches

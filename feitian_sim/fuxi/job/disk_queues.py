@@ -9,8 +9,6 @@ taken as independent, at the load at which their queues hold all fetches on aver
 networks of queues", AT&T Bell Laboratories Technical Journal 1984). The result holds for fetches that are out of step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The decisions of a JobMaster after an event; its driver executes them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

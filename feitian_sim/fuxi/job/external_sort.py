@@ -15,8 +15,6 @@ Runs bypass the page cache, which holds only the outputs for the shuffle (:mod:`
 a machine with much free memory takes longer here than in reality.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

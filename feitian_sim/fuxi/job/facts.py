@@ -1,7 +1,5 @@
 """Facts about jobs, tasks and instances."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 #: Instance attempts of one attempt of a JobMaster have numbers in a range of this size.

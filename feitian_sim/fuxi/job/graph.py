@@ -1,7 +1,5 @@
 """The graph of a job's tasks: cycles and order."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@
 3. A split prefers the machines that store most of its bytes (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.4).
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, Protocol

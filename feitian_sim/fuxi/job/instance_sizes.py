@@ -4,8 +4,6 @@ The sizes are arrays indexed by instance number. They depend only on the plan, t
 streams, so they stay the same across JobMaster restarts and instance retries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

@@ -7,8 +7,6 @@ The columns are arrays of the standard library, whose single entries are plain i
 ``np.asarray(column)`` is a view of all rows.
 """
 
-from __future__ import annotations
-
 from array import array
 
 import numpy as np

@@ -14,8 +14,6 @@ recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). On a barrie
 the producers cannot get one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Emits the facts of a JobMaster, and accumulates the totals for its final fact."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from feitian_sim.fuxi.job.attempts import AttemptHistory

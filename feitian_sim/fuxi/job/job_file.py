@@ -1,7 +1,5 @@
 """Reads a job from a YAML or JSON file: a task graph or a MapReduce variant. Errors name file and line."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from io import StringIO
 from pathlib import Path

@@ -17,8 +17,6 @@ The class is pure: it has no clock and sends nothing. It receives each event wit
 with :meth:`.WorkerPool.reconcile`, which adjusts the workers and requests of those tasks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 

@@ -3,8 +3,6 @@
 Each docstring names the sender and the receiver.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.fuxi.job.shuffle import Offer

@@ -10,8 +10,6 @@
 5. When all instances are committed, rename the output files to their final names, and report the end to the FuxiMaster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from functools import partial
 from typing import Any

@@ -5,8 +5,6 @@ directory is emptied at the next start. A disk that fails loses the outputs on i
 (:mod:`.output_cache`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig

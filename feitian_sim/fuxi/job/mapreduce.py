@@ -5,8 +5,6 @@ partition from every map. Map-Reduce-Merge (Yang et al., SIGMOD 2007) adds a tas
 MapReduces.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, Field

@@ -5,8 +5,6 @@ from the submission by the client, so they include the wait for a FuxiMaster. Lo
 outstanding jobs, even those that no FuxiMaster has answered.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial

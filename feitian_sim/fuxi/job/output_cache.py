@@ -9,8 +9,6 @@ parts of one *wave*: the consumers that run at the same time. Read-ahead succeed
 and only costs the disk time for the rest.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 from functools import cached_property

@@ -6,8 +6,6 @@ directories. A final name is the same for all attempts, so the commit can be rep
 JobMaster that is cut off. The FuxiMaster deletes the rest (:mod:`..master.output_cleaner`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from typing import Any
 from urllib.parse import quote

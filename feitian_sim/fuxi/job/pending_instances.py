@@ -4,8 +4,6 @@ A worker gets an instance whose input is on its machine, else in its rack, else 
 instance is in several queues; entries for instances already taken from another queue are skipped.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

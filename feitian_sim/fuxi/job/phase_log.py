@@ -4,8 +4,6 @@ Each moment is shared equally among the workers that are busy in it. A moment wi
 parts add up to the elapsed time, and a straggler counts in full while it runs alone.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from feitian_sim.fuxi.job.facts import TaskPhases

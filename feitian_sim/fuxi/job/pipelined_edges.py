@@ -5,8 +5,6 @@ all machines, the job deadlocks. So when a producer's request for workers times 
 are stopped, the youngest first. No more consumers start until the producer has its workers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.job.instance_table import NONE

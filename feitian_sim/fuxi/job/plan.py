@@ -3,8 +3,6 @@
 Each task comes after all tasks that it depends on, and is identified by its position.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.fuxi.job.data_program import DataProgram, JobCommitter

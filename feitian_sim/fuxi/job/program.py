@@ -8,8 +8,6 @@ call them again.
 An invalid return value is rejected with the method's file and line; nothing is silently rounded or truncated.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The delay before an interrupted instance runs again (``fuxi.jobs.backoff``). A new JobMaster starts without delays."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from heapq import heappop, heappush
 

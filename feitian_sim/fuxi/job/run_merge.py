@@ -1,7 +1,5 @@
 """The disk traffic of an external merge sort: sorted runs are written to the machine's disks and read again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The state that all jobs of a cell share: configuration, outputs on local disks, and shuffles."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore

@@ -23,8 +23,6 @@ share bundles mostly finish together, and wait for the window to end, which is s
 With many small transfers these differences even out; a test compares both forms on 50 machines.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass

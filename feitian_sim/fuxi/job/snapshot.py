@@ -6,8 +6,6 @@ it from workers. Writes are conditional on the version that was read, and the fi
 number, so only the later of two attempts can write.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ whether the last write was applied, so it reads the file to check. When the end 
 FuxiMaster deletes the file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.fuxi.job.snapshot import Snapshot, decode_snapshot

@@ -1,7 +1,5 @@
 """A split: the part of an input file that one instance reads (F8)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

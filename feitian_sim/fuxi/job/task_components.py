@@ -1,7 +1,5 @@
 """The decisions of a TaskMaster that a scenario can replace: backup instances, and the work of a free worker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

@@ -12,8 +12,6 @@ The algorithm (Zhang et al., "Fuxi", VLDB 2014, section 4):
 The class is pure. The JobMaster has one TaskMaster for each task, and decides when the task is ready.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Turns a JobMaster's assignment into an instance's work: input, compute time, output and any failure."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.fuxi.job.checkpoints import CheckpointWriter

@@ -4,8 +4,6 @@ The other calls are common to all application masters. A worker that reports rec
 Other workers receive theirs in a separate call.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -11,8 +11,6 @@ A gang, whose instances run all together or not at all, has its own rule in plac
 records its decisions in :class:`Effects`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

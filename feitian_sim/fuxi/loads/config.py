@@ -1,7 +1,5 @@
 """Configuration of ``fuxi-jobs`` and ``fuxi-trace``: jobs submitted to Fuxi, generated or replayed from a trace."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator

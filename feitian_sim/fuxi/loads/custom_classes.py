@@ -1,7 +1,5 @@
 """Finds the user-defined classes that Fuxi's loads refer to; see ``LoadKind.classes``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any

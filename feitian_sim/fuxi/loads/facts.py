@@ -1,7 +1,5 @@
 """Facts from job load generators: how trace rows were used, and the result of every submitted job."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """Interface between job loads and Fuxi."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container
 from typing import Any, Protocol
 

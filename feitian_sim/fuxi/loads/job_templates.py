@@ -8,8 +8,6 @@
 * a user-defined class (:mod:`.custom_jobs`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import ceil
 from pathlib import Path

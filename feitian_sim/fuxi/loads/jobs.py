@@ -4,8 +4,6 @@ Every job is accounted for: rejected, finished, failed, or still running. An acc
 that is active at the end, whichever masters died in between.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Metrics of Fuxi's load generators: trace rows used, jobs submitted, and service requests."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, total

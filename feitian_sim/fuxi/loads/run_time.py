@@ -1,7 +1,5 @@
 """Estimates the CPU time that it takes to simulate a generated job, from a count of its instances and transfers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ Requests are spread over client processes; each caches the partition table and r
 requests use callbacks instead of SimPy processes, and each emits one fact when it ends.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.fuxi.facts import AppSubmitted

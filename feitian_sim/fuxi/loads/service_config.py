@@ -1,7 +1,5 @@
 """Configuration of ``fuxi-service``: a service submitted to Fuxi, and clients that read and write its keys."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field, model_validator

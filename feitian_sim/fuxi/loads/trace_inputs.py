@@ -5,8 +5,6 @@ trace also share it here, whatever the seed. The last file is read in part. The 
 dataset, so a job that reads more than the dataset holds reads some files again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from hashlib import blake2b
 

@@ -6,8 +6,6 @@ the same share of a simulated machine, so that a trace fills larger machines as 
 from the dataset if there is one (:mod:`.trace_inputs`); otherwise reading only takes time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache

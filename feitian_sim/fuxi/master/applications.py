@@ -14,8 +14,6 @@ even across FuxiMaster failovers, so a process that knows of a later attempt can
 service is also replaced when it loses its lock in Nuwa (:mod:`.lock_watcher`).
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.appmaster.application import Kinds
 from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted, MasterPlaced
 from feitian_sim.fuxi.job.plan import JobPlan, plan_rollback

@@ -5,8 +5,6 @@ which processes it may run, and the application master learns which resources it
 :meth:`MasterContext.take_messages` flushes the outboxes once per simulated timestamp.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Literal

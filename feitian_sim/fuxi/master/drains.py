@@ -10,8 +10,6 @@ The output of finished task instances stays on the machine's disks. If the machi
 that output, the JobMaster reruns those instances, as if the machine had failed.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import MachineState, MasterContext
 from feitian_sim.fuxi.master.effects import Reply

@@ -1,7 +1,5 @@
 """The effects that the FuxiMaster's decision logic returns and its driver (:mod:`.leader_term`) executes."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from feitian_sim.fuxi.master.hard_records import HardRecord

@@ -4,8 +4,6 @@ They hold the descriptions of submitted applications, the outcomes of ended appl
 hold nothing that changes while an application runs (VLDB 2014, sec. 4.3.1).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

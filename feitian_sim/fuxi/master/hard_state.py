@@ -6,8 +6,6 @@ session that won the election; an expired session cannot write. Application desc
 padded to the right size, and the Python object is stored in :class:`DescriptionStore`.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -9,8 +9,6 @@ Outgoing messages with the same simulated timestamp are batched into one per mac
 written before a request is answered.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from functools import partial

@@ -8,8 +8,6 @@ sec. 5.2).
 Safety does not depend on this watch. A needless successor only waits for the lock, as any other successor does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.fuxi.master.effects import WatchLock

@@ -9,8 +9,6 @@ it to service.
 The same durable record holds the tokens of the requests that a successor could not otherwise recognise as answered.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.facts import MachineDisabled, MachineEnabled
 from feitian_sim.fuxi.master.context import DRAINED, MachineState, MasterContext
 from feitian_sim.fuxi.master.effects import Keep, Reply

@@ -5,8 +5,6 @@ that were sent to the Tubo but not yet applied. A machine that was declared lost
 processes have exited.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.facts import MachineBack, MachineLost
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState

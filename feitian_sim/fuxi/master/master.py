@@ -18,8 +18,6 @@ the Tubos that send Hello and the application masters that register, while worke
 or the rebuild times out, it starts the missing application masters and grants again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

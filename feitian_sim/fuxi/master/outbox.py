@@ -4,8 +4,6 @@ Changes added while a message is unanswered go into the next message. A grant an
 outbox: both are sent, because the receiver must explicitly return the grant.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 
 from feitian_sim.fuxi.messages import Allow, Allowance, Granted, Holding

@@ -4,8 +4,6 @@ The FuxiMaster does this, because a job that is stopped or has lost its last Job
 may create a file at any later time, so the staging directories are also swept periodically.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """The FuxiMaster's trace facts about preemptions, read from the scheduler's records before anything is granted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Moves, Reason, Unit, sum_counts

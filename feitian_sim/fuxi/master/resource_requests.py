@@ -10,8 +10,6 @@ resource client keeps the same balance. While it is positive, the scheduler has 
 master re-registers, grants that it has not received yet are subtracted from its reported demand.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.fuxi.master.applications import Applications

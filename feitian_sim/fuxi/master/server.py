@@ -4,8 +4,6 @@ The elected FuxiMaster raises the epoch in Nuwa, reads the hard state, and start
 rebuilding its predecessor's soft state. The standbys wait, with nothing in memory but their session.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The FuxiMaster's trace facts for checkers: waiting requests, free resources and accounting errors."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Ground truth about the workers of services: when they cannot serve, whether or not any process knows."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.machine_host import MachineHost

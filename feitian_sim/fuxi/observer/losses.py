@@ -1,7 +1,5 @@
 """Reports each loss and return of a machine once, whichever FuxiMaster detects it."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.facts import MachineBack, MachineLost
 from feitian_sim.fuxi.trace_facts import TuboRegistered
 from feitian_sim.kernel import Fact, Simulation

@@ -1,7 +1,5 @@
 """Tracks which FuxiMaster is active, and reports elided (not simulated) heartbeats to it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.master.leader_term import LeaderTerm

@@ -9,8 +9,6 @@ The values are updated incrementally and integrated over time at each change. So
 ``sample_every``, and idle machines cost nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Integrates a cell's use of resources over time, and watches its quota groups; for both models."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.facts import AppSubmitted, MastersLimited, QuotaRestored, QuotaSampled, UsageSampled

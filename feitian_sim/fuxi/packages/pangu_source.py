@@ -4,8 +4,6 @@ If a package declared in the scenario is missing, the reader waits, since the ce
 name is treated as a file path.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Settings of the package caches of Tubos."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import PackageFetched
 from feitian_sim.fuxi.permissions import NOTIFY_TUBO

@@ -5,8 +5,6 @@ group that the fairness policy compares. A revoked grant still counts as used (*
 its process has exited.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal

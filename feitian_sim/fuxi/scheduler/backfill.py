@@ -16,8 +16,6 @@ workers of jobs have ended. Without gangs, a request gets a reservation only aft
 only if smaller requests exist. Reservations are soft state: a new FuxiMaster plans them again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from itertools import chain
 

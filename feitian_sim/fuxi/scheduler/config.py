@@ -1,7 +1,5 @@
 """Configuration of the scheduler: quota groups, fairness, machine choice and preemption."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal, Self
 

@@ -8,8 +8,6 @@ preferences, does not wait. A job releases a worker that has used up the input o
 Machines that a request does not accept yet are added to its avoid list (:attr:`.allocations.Unit.avoid`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from heapq import heappop, heappush
 

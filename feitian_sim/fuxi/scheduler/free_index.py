@@ -9,8 +9,6 @@ candidates, and these are checked one by one.
 A machine is also on one of a few *levels* by how much of it is free, for policies that pack or spread.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 

@@ -10,8 +10,6 @@ FuxiMaster learns which processes run on a machine, but not on which GPU. It rep
 fails, some share a GPU in its accounting until one of them has ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from typing import Any
 

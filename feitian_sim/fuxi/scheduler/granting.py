@@ -14,8 +14,6 @@ While gangs wait or a reservation exists, :mod:`.backfill` decides when these st
 A user's matcher reviews the grants of these same steps one worker at a time, so one that agrees changes nothing.
 """
 
-from __future__ import annotations
-
 from heapq import heapify, heappop, heappush
 
 from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Unit, sum_counts

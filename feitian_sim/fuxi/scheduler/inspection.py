@@ -4,8 +4,6 @@ This module makes no scheduling decisions and calls no scheduling code. It only 
 and soon-to-be-released resources.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

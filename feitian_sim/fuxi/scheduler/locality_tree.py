@@ -7,8 +7,6 @@ then by the fairness policy's key; then by waiting time. :mod:`.wait_queue` expl
 without scanning all of them. Gangs, and masters that are not admitted, wait in two more queues of the cluster only.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any

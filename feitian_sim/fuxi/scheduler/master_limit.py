@@ -5,8 +5,6 @@ The other jobs wait in the scheduler's order. As with YARN's ``maximum-am-resour
 one job, and can use the share of its own minimum whatever other groups do. Services are exempt.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.scheduler.allocations import ELASTIC, MASTER, UNADMITTED, App, Unit

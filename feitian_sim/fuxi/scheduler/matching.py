@@ -1,7 +1,5 @@
 """The matcher: the decision that sees a machine and the waiting requests together."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -13,8 +13,6 @@ preemption. Resources that are already returning count before another unit is di
 displaces twice. A gang preempts only if all of it then fits, and is preempted as a whole.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

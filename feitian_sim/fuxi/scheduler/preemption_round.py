@@ -4,8 +4,6 @@ Room is made for one process at a time, so a later victim can free enough for ea
 machines. At the end of the round each victim is spared if the claims fit without it, where they are or elsewhere.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import chain

@@ -6,8 +6,6 @@ freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). 
 whole cluster, so all can be met at once.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Annotated, Self

@@ -11,8 +11,6 @@ were reclaimed, until a poorer party takes the reservation over.
 Units of higher priority, application masters, gangs, and usage within a group's minimum are spared.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

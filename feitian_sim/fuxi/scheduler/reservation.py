@@ -9,8 +9,6 @@ already, then the emptiest. A request that is no gang reserves one process on ea
 to end, nor are the masters of jobs that wait themselves, nor the workers of jobs that wait for a master.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import chain

@@ -20,8 +20,6 @@ The cost of a call depends on what it changes. A request costs a few operations 
 (:mod:`.free_index`). Freed resources cost a check of the queue heads of one machine, its rack and the cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from feitian_sim.fuxi.messages import Gang, UnitDemand

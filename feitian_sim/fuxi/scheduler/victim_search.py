@@ -6,8 +6,6 @@ Kubernetes (``selectVictimsOnNode``). A gang is one victim, and counts with its 
 A group gives only while it borrows. That makes the choice a knapsack problem, so the search backtracks.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -10,8 +10,6 @@ Keys change while units wait, where applications are compared by their usage. A 
 comes to the front, since the stale key is too small. A key that has fallen gets a new entry at once.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field

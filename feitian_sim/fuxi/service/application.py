@@ -1,7 +1,5 @@
 """Services as a kind of application: creates the ServiceMaster in a process that a Tubo has started."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

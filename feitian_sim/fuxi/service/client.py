@@ -5,8 +5,6 @@ the client reloads the table and retries as its client policy allows; all reques
 It consists of callbacks only: a request costs its messages and a few calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The YAML description of a service: its roles, key-space partitions and hot-spot handling."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Annotated

@@ -4,8 +4,6 @@ Once any worker of a role has run, starts of that role are retried forever, sinc
 restarted ServiceMaster cannot know which roles have run, so any sign that the service has run counts for all roles.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

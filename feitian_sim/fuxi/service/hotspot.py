@@ -5,8 +5,6 @@ or to merge. Splitting turns a hot range into two that can be on different worke
 partition that cannot be split can have a worker of its own. Merging keeps the number of partitions down after a hot spot.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable

@@ -1,7 +1,5 @@
 """Messages of services. Each docstring names sender and receiver."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Metrics of services and their partitions, computed from their facts."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple

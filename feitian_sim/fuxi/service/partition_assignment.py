@@ -7,8 +7,6 @@ A partition that was split or merged leaves its files to its successors, which n
 need them any more. Then no row names it, and its folder is deleted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The interface through which a partition's program uses the worker that runs it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

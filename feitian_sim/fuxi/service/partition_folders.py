@@ -4,8 +4,6 @@ The ServiceMaster requests a deletion once the table is durable. A restarted mas
 pending, so it lists the service's folder once and deletes every folder that the table does not reference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from feitian_sim.fuxi.service.partition_context import FOLDER, format_partition_folder

@@ -12,8 +12,6 @@ A checkpoint has two steps. :meth:`PartitionLog.roll` starts a new log. When eve
 :meth:`PartitionLog.commit` writes a state that covers it, and the older logs are deleted.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Collection, Generator
 from contextlib import suppress

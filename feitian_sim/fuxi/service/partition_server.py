@@ -8,8 +8,6 @@ A partition that the worker had to drop (its lease has run out, another worker h
 only under a new token. So no token ever has two owners, and no file that is named after it is written twice.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress

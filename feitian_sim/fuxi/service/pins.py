@@ -4,8 +4,6 @@ The owner of that state lists them in a file of Nuwa, which the ServiceMaster wa
 replaced elsewhere: it starts again when its machine is available, like a pod with a local volume in Kubernetes.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import Protocol, runtime_checkable

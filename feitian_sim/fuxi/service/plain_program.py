@@ -5,8 +5,6 @@ so that a client can detect a lost write. After a fixed number of writes, the pa
 its log stays short.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import partial
 from typing import Any

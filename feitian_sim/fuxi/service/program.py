@@ -5,8 +5,6 @@ not before. What a partition must remember is in files of Pangu in its folder (:
 worker can load it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any, Protocol, runtime_checkable
 

@@ -1,7 +1,5 @@
 """The partitions of one worker with their states: finds them by key, and counts their requests."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable
 from typing import Any

@@ -3,8 +3,6 @@
 They are the RPCs common to all application masters, plus partition assignment.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -11,8 +11,6 @@ A worker on a lost machine may be healthy, as when only its Tubo has died. The m
 list, and reassigns its partitions as soon as it confirms that it holds none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from itertools import pairwise
 

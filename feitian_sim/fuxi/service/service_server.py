@@ -5,8 +5,6 @@ and rewrites it as its own. A later attempt then recovers the workers that still
 their partitions only while no other process can hold the lock.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost

@@ -1,7 +1,5 @@
 """The state that all services in a cluster share: request dispatchers and role programs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

@@ -5,8 +5,6 @@ bound. Each key is in exactly one partition. Partition numbers are never reused,
 means that there is no owner.
 """
 
-from __future__ import annotations
-
 import json
 from bisect import bisect_right
 from collections.abc import Sequence

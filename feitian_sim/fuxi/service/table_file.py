@@ -8,8 +8,6 @@ later attempt waits for the lock: the FuxiMaster has replaced the holder, but ma
 One persistent file in that directory names the last holder, so that a new FuxiMaster knows who has lost the lock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.fuxi.service.table import Table, decode_table

@@ -1,7 +1,5 @@
 """The worker pool of a service: keeps each role at its worker count, using FuxiMaster grants."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field

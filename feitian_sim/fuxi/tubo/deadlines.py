@@ -1,7 +1,5 @@
 """A Tubo's deadlines: when to kill processes, and when unused grants and start requests time out. Pure."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import TuboConfig
 from feitian_sim.fuxi.process_table import LocalUnit, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.resources import MEMORY, PHYSICAL

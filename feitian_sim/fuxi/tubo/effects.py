@@ -1,7 +1,5 @@
 """The actions that the Tubo's state machine returns and its driver (:mod:`.server`) executes."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.process_table import LocalApp, Process
 from feitian_sim.kernel import record
 

@@ -1,7 +1,5 @@
 """The dependencies that all Tubos in a cluster share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Reports worker exits from a Tubo to application masters, in batches that are retried until acknowledged."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.fuxi.process_table import LocalApp

@@ -4,8 +4,6 @@ The score is the lower of two percentages: working disks, and successful recent 
 at least three. A disabled machine launches nothing, so its Tubo clears the launch history after a while.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 #: Number of launches remembered, and the minimum number for a score. Source: own assumption.

@@ -4,8 +4,6 @@ An application master whose process is up gets an endpoint and the clients that 
 start or kill that is in progress when the Tubo dies is restarted by the next Tubo.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -6,8 +6,6 @@ only after it has exited. A process whose grant is revoked is killed after the g
 requests time out.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import TuboConfig
 from feitian_sim.fuxi.process_table import (
     ENDING,

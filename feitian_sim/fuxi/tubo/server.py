@@ -5,8 +5,6 @@ registers with each new FuxiMaster, and executes the state machine's decisions. 
 FuxiMaster and the application masters. Simultaneous changes share one message, which is retried until it is answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Status reports of a Tubo to the FuxiMaster: collected, numbered, one message at a time. Pure."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from feitian_sim.fuxi.messages import Freed, MachineUpdates, MasterExit, MasterProcess

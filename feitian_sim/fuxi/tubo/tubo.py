@@ -5,8 +5,6 @@ grants or revokes and the workers that applications request. :mod:`.processes` t
 process. Commands from a superseded FuxiMaster or application master are rejected.
 """
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.config import TuboConfig
 from feitian_sim.fuxi.messages import Ack, Allow, Allowance, EndApp, EndMaster, Hello, StartMaster, Welcome
 from feitian_sim.fuxi.process_table import WAITING, LocalApp, LocalMaster, LocalUnit, ProcessTable, WorkerProcess

@@ -7,8 +7,6 @@ A computing worker keeps all of its cores busy, however many of its threads comp
 the energy is charged to the worker's application: its cores' share of the machine's power at full load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

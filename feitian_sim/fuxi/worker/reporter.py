@@ -4,8 +4,6 @@ One report is in flight at a time; updates that arrive meanwhile are batched int
 is answered. The answer may contain the workers' next work.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Any

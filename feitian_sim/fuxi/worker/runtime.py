@@ -8,8 +8,6 @@ The workers' code runs in this process, so killing it kills the machine's worker
 pair of machines shares one connection and one signature, however many workers there are.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any

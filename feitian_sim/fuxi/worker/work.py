@@ -6,8 +6,6 @@ slotted object with callbacks, not a process. An item must not change once it is
 object.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Protocol
 

@@ -23,8 +23,6 @@ continued would mistake lost data for durable (Rebello et al., "Can applications
 2020).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -3,8 +3,6 @@
 Fault actions set these and reset them; several may hold at once. The disk checks each IO only while a fault is active.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import Stream

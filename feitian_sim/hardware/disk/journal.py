@@ -10,8 +10,6 @@ every sync writes too, says how many records were durable. Damage below that num
 acknowledged, is thereby distinguished from a tail torn by a crash, of which none was (:attr:`Journal.is_damaged`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Literal
 

@@ -1,7 +1,5 @@
 """Disk models: the parameters of a disk, and the models that a scenario can name."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import cache
 from itertools import pairwise

@@ -19,8 +19,6 @@ A bulk transfer that starts on a solid-state disk, or that has waited for anothe
 request then in service. A disk has no read cache: Pangu and the services have their own.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Sequence

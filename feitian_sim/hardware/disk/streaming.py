@@ -1,7 +1,5 @@
 """Reads and writes of whole local files, which share the disk with other requests instead of blocking its queue."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Literal
 

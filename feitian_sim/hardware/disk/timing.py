@@ -7,8 +7,6 @@
   bytes. The seeks that a transfer makes for itself, to its parts or to a log, take no longer beside other streams.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 

@@ -5,8 +5,6 @@ column (Fortran order), since the solver reads most attributes of a flow or link
 side, because a large solve spends most of its time scanning them.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -17,8 +17,6 @@ Seeks between streams lower the head's capacity, but do not make these seeks lon
 divided by the same factor.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, Protocol, get_args

@@ -17,8 +17,6 @@ starts or ends, nothing is solved.
 The result agrees with a full solve to rounding (a relative difference below 1e-9 of a share counts as none).
 """
 
-from __future__ import annotations
-
 from math import ceil, inf
 
 from feitian_sim.hardware.flows.arrays import (

@@ -11,8 +11,6 @@ Plain loops, which run as they are or compiled (:mod:`feitian_sim.kernel.jit.com
 that names a link twice uses it twice.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from feitian_sim.hardware.flows.arrays import (

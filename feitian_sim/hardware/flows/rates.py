@@ -1,7 +1,5 @@
 """The entry point of the flow rate solver."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Storage of flow state in arrays, one slot per flow, so that the compiled solver can run over them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from math import ceil
 from typing import Any

@@ -9,8 +9,6 @@ A leg that fits between two ticks does not wait for a solve: it gets the share t
 stream, beside other such legs. In the solves, the short legs that happen to span a tick stand for those that do not.
 """
 
-from __future__ import annotations
-
 from bisect import bisect, insort
 from collections import Counter, defaultdict
 from collections.abc import Callable, Generator, Sequence

@@ -11,8 +11,6 @@ time in turn until the rates settle. The explicit model needs no costs: seeks ar
 (:meth:`..disk.disk.Disk.position`).
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Configuration of the network: switches, links and latencies."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, field_validator

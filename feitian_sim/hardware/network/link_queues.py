@@ -11,8 +11,6 @@ connections share a link. The messages of a pair stay in order, and a heartbeat 
 pairs. Bulk flows get their share as described in :mod:`feitian_sim.hardware.sharing`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ probability of losing a message, an added delay, clogged or not (nothing moves, 
 so that one solver shares the capacity of all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from itertools import pairwise
 

@@ -7,8 +7,6 @@ its start, and so is a check, so that a message has the same number whether its 
 limit this to the times around these faults (``check.liveness``).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Message trace: facts about the sending, delivery and loss of each message, for checkers; no model reads them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -17,8 +17,6 @@ Over a clogged link nothing moves: messages are held and arrive when the clog en
 faults of single messages (:mod:`.message_faults`); a run without an injector skips that step.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass

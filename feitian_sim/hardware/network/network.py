@@ -4,8 +4,6 @@ Machines reach each other when both are up, no partition separates them and ever
 cannot reach each other stall; messages between them are lost.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence

@@ -8,8 +8,6 @@ A path between zones also crosses the uplink of each of the two zones. The clien
 attached in its own zone.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from hashlib import blake2b

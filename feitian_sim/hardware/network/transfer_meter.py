@@ -1,7 +1,5 @@
 """Counts the bytes of bulk transfers by their purpose, such as repair, while they move."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Protocol
 

@@ -4,8 +4,6 @@ Power is in whole microwatts and time in nanoseconds, so energy is a whole numbe
 accumulates.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from feitian_sim.hardware.power.models import interpolate_watts

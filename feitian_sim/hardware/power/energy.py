@@ -12,8 +12,6 @@ meter of all parts of that kind. So energy costs nothing for a machine on which 
 Left out: GPUs, client machines and their switch, cooling, messages' bytes in switches. In a tree the core is one switch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from operator import mul
 from typing import TYPE_CHECKING

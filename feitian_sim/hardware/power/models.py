@@ -1,7 +1,5 @@
 """Power models: the watts that a machine, a disk or a switch draws by its load."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Annotated, Any

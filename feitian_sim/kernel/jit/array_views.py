@@ -4,8 +4,6 @@ Compiled code widens integers to 64 bits before it computes, while numpy's scala
 Python's integers agree with compiled code, and are also several times faster than numpy's.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from typing import Any

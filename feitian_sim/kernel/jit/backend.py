@@ -6,8 +6,6 @@ intermediate form, once for each combination of argument types. The loop links a
 No setting of numba is changed for other code in the process.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

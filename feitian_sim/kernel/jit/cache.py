@@ -7,8 +7,6 @@ The cache has a folder for each loop, and in that one for the present version of
 for each combination of argument types shows that its code is complete.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import shutil

@@ -14,8 +14,6 @@ found automatically, and the cache is keyed by their hash. So that both forms ag
 - keep integers within 64 bits, and never divide by an integer that is zero.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import sys

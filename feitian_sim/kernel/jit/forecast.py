@@ -5,8 +5,6 @@ Without either, the loop is expected to take as long again, which costs at most 
 problem; Karlin, Manasse, Rudolph and Sleator, "Competitive snoopy caching", Algorithmica 1988).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass

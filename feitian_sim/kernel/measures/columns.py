@@ -3,8 +3,6 @@
 A run may have millions of requests. A metric needs two or three of their columns, and only while it is computed.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any

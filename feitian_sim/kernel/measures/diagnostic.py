@@ -1,7 +1,5 @@
 """The one record by which a scenario, a run or a study qualifies its results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum

@@ -3,8 +3,6 @@
 All times are recorded ones, in seconds. No period is attributed to a trigger.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Calculations on intervals of time that the metrics of several services share. All times are in seconds."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import NamedTuple

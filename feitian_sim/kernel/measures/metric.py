@@ -16,8 +16,6 @@ durations:
   (JASA 53, 1958): each counts for its elapsed time, and then like those that lasted longer.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

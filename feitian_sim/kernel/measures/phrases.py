@@ -1,7 +1,5 @@
 """Parts of generated sentences that stay short for runs of any size."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 

@@ -1,7 +1,5 @@
 """The metrics and time series that plug-ins record. Their names are known only once a run has recorded them."""
 
-from __future__ import annotations
-
 import math
 import re
 from numbers import Real

@@ -1,7 +1,5 @@
 """The change of a setting that relieves a bottleneck."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal, NamedTuple
 

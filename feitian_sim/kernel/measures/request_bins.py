@@ -6,8 +6,6 @@ A model that records no single requests of the fact kind ``K`` emits ``K_bin`` i
 was recorded by itself has the weight 1.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 import numpy as np

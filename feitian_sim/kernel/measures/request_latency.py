@@ -1,7 +1,5 @@
 """The latencies of a load's requests from facts, including the requests that failed or were dropped."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from math import fsum
 from typing import Protocol

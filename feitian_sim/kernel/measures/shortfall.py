@@ -3,8 +3,6 @@
 The affected metrics are withheld. That differs from a metric with nothing to measure: a value exists, but is not known.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from fnmatch import fnmatchcase

@@ -4,8 +4,6 @@ Each subsystem provides a function that finds its stalled work in the run's fact
 The result is shown to the user as a warning.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -8,8 +8,6 @@ once it is closed, so each batch is a file of its own in the folder ``<kind>.par
 table. At the end of the run, one file of the same name replaces the folder. Its bytes do not depend on the batches.
 """
 
-from __future__ import annotations
-
 import math
 import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

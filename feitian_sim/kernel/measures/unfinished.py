@@ -5,8 +5,6 @@ nothing works any more would resemble one without load. So each operation that h
 while it lasts, or its subsystem reports at the end what is still open. Metrics count both as lower bounds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count

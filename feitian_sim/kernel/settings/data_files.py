@@ -4,8 +4,6 @@ The folder of the scenario is searched first, then the folders in the caller's l
 and ``$FEITIAN_DATA``, in this order. At ``Trust.NONE`` no file outside these folders is found.
 """
 
-from __future__ import annotations
-
 import gzip
 import io
 import zlib

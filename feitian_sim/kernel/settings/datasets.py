@@ -1,7 +1,5 @@
 """The manifest of outside data sets, ``datasets.toml``: published traces and measurements that are not shipped."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass

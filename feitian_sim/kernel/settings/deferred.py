@@ -5,8 +5,6 @@ validators of all took half a second of every process. With :func:`create_placeh
 imported until it is needed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import NoneType
 from typing import Annotated, Any, Union, get_args

@@ -7,8 +7,6 @@ Every value of a range must let the system recover in about the time that it nee
 range makes a failure detector slower. If a value weakens a guarantee, an invariant or the fault budget allows for it.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import Any

@@ -8,8 +8,6 @@ A section whose defaults follow from other settings has a method ``derive_defaul
 as they would be written in a scenario, by their dotted keys within the section.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 
 

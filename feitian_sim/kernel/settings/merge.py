@@ -9,8 +9,6 @@ A layer is a file that extends another, the keys beside a preset, an override, o
 - A mapping with ``_replace: true`` replaces the value below.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sections that can start from a named set of values: ``{preset: ssd-1tb, seek: 80us}``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Locates the scenario files that are distributed with the package."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 _PACKAGE = Path(__file__).resolve().parents[2]

@@ -4,8 +4,6 @@ A bare number where a unit is needed is an error with a suggestion, because ``ti
 and milliseconds to the next. Dumping a model writes text that loads to the same value.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """Readable messages for pydantic validation errors in scenarios and in the files that they reference."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic_core import ErrorDetails

@@ -11,8 +11,6 @@ Nearly every step has one cause. Three cases need a decision:
   was itself waiting for a reply, to which the same rule applies.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import takewhile

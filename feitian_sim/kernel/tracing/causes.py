@@ -18,8 +18,6 @@ here (:class:`Calls`).
 A step takes 20 bytes, a call 24. Labels are few, since they name no arguments.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable
 from functools import partial

@@ -7,8 +7,6 @@ process that waits for it, also through conditions; its line is the one where th
 nothing of the machine: no address, no folder.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import PurePath

@@ -8,8 +8,6 @@ event belong to number -1. A line's source location is kept but not compared: a 
 lines below it.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable, Iterator
 from hashlib import blake2b

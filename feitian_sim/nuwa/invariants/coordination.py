@@ -3,8 +3,6 @@
 The tree is compared with a small reference model, command by command and at each recovery.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import TYPE_CHECKING, Any, Protocol
 

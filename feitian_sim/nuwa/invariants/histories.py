@@ -1,7 +1,5 @@
 """Linearizability of the histories of Nuwa's clients."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from typing import Any, ClassVar
 

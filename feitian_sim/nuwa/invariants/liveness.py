@@ -1,7 +1,5 @@
 """Liveness of Nuwa: operations end, leaders are stable, sessions expire and watches fire."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Protocol
 

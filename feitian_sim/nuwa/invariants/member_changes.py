@@ -1,7 +1,5 @@
 """Liveness of Nuwa membership changes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.checking.config import CheckConfig

@@ -5,8 +5,6 @@ after a write to any file. The leader's Paxos ballot reveals it even without wri
 elected.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from typing import TYPE_CHECKING
 

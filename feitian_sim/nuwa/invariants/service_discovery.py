@@ -4,8 +4,6 @@ The workload that runs the servers reports when each server registers and ends. 
 list that its resolver last read.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 

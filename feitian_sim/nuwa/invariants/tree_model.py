@@ -5,8 +5,6 @@ of each command where the rules define it. After each log slot it stores a hash 
 servers.
 """
 
-from __future__ import annotations
-
 from ast import literal_eval
 from bisect import bisect_right
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Adds the work of copies, clients and jobs to the counters that Shennong reads."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The types of the batched model's arrays, and sets of rows."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -3,8 +3,6 @@
 Work is measured in the time that it takes at the link's capacity of the moment, so it covers bytes and positioning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

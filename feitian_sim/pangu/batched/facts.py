@@ -1,7 +1,5 @@
 """Facts specific to the batched model. A group is a replicated chunk or an erasure-coded stripe."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

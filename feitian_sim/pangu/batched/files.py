@@ -4,8 +4,6 @@ A read takes the nearest readable replica, or rebuilds a missing piece of a stri
 to the master take no time. Until a silent server is declared dead, it costs a machine that tries it one timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from itertools import groupby, islice

@@ -4,8 +4,6 @@ Jobs get what the clients' mean load leaves. Running copies take part in the sol
 loop then gets what the streams leave of each link, or its fair share if that is more.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Metrics of the batched Pangu model. Runs of the explicit (message-level) model do not have them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Publishes, at the end of a run without a spread rule, how many repaired chunks break their policy's own rule."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel import Simulation

@@ -1,7 +1,5 @@
 """Publishes the batched model's copies, samples and final state as the explicit model's facts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import numpy as np

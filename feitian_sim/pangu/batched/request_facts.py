@@ -1,7 +1,5 @@
 """Facts about client requests in the batched model, which records histograms instead of single requests."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """Publishes the table's counts of degraded and critical groups as the series ``pangu.at_risk``."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import REPAIR

@@ -1,7 +1,5 @@
 """Measures what is in use during the repairs and moves of the batched model. It changes nothing in the run."""
 
-from __future__ import annotations
-
 import math
 from functools import partial
 

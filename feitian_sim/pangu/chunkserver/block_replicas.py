@@ -11,8 +11,6 @@ restart, unflushed writes may be missing. So it waits until the master opens it 
 writes, resends them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial

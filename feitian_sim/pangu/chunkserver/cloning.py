@@ -10,8 +10,6 @@
 The master waits for the overhead ``dispatch_cost`` before it sends the command.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Makes the copy of a repair or move durable, at the cost of ``pangu.commit_seeks``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -6,8 +6,6 @@ at most at the bandwidth allowed, and synced. Only then does the copy replace th
 meanwhile, the copy is dropped. Source: the disk balancer of HDFS (HDFS-1312).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -4,8 +4,6 @@ It stores and forwards, as a primary OSD of Ceph does with each object: it has a
 piece, and all pieces of a read before it answers. The client evaluates the replies of the pieces.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

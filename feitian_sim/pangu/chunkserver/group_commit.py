@@ -5,8 +5,6 @@ syncs a hundred times a second can acknowledge thousands of small writes a secon
 techniques for main memory database systems", SIGMOD 1984).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ A copy lies on a disk of the machine and is served like a replica, but it is not
 report names it. It is gone when the process that made it dies, and is dropped when it was not read for a while.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -5,8 +5,6 @@ when a disk fails. A replica that was found damaged is quarantined: it is no lon
 its space is freed when the master requests its removal.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 
 import numpy as np

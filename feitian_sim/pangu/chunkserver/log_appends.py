@@ -8,8 +8,6 @@ Appends that wait for the disk share a sync (:mod:`.group_commit`). An append th
 predecessors, at most for ``timeout_ns``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 

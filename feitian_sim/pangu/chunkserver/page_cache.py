@@ -6,8 +6,6 @@ gives the disk the right number of bytes. Data from before the run is cached as 
 A cache shrinks while workers and their outputs need the memory (:mod:`feitian_sim.hardware.free_memory`).
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections import OrderedDict
 from functools import cached_property

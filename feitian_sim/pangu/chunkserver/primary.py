@@ -10,8 +10,6 @@ A session ends with its commit, with a failure, or when its client has been sile
 answered with the servers at fault; the client leaves the chunk to the master and takes another.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

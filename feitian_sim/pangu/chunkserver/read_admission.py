@@ -4,8 +4,6 @@ A rejected reader tries the next replica. Writes are exempt, since a replica tha
 So are background reads, such as those of repair, which have their own limits.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 from feitian_sim.pangu.messages.blocks import BlocksRefused, ReadBlocks

@@ -5,8 +5,6 @@ queues. A notice usually arrives before the request that it cancels, so notices 
 is lost or late costs only a redundant read.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from dataclasses import dataclass
 from functools import partial

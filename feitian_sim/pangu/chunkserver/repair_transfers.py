@@ -7,8 +7,6 @@ pipeline. A failure travels to the target with the servers at fault, and the mas
 Slices that were requested before the failure are not cancelled.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace

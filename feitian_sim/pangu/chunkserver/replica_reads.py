@@ -9,8 +9,6 @@ the class online return their data inline in the answer; the disk's cost is the 
 as those of repairs, bypass the page cache.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Protocol

@@ -5,8 +5,6 @@ that was written to or damaged is an object with its own extents and checksum. T
 synced changes are applied to it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace

@@ -7,8 +7,6 @@ Data becomes part of the chunk only after the sync: an earlier crash may lose it
 was not yet acknowledged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ Checking an undamaged replica changes nothing, so only checks that will find dam
 the scan next reaches the replica, so within one period. The disk time is charged by :mod:`..scrub_load`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import Owner, Simulation

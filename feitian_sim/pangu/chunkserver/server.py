@@ -11,8 +11,6 @@ The lease that makes it a chunk's primary is in memory only: a restart loses it,
 end, and the date of a report, are times on the master's clock (:mod:`.master_clock`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Protocol

@@ -5,8 +5,6 @@ fragments are then written and synced. In between, the computation takes one cor
 rebuild does this slice by slice, along the trees of its repair plan (:mod:`.repair_transfers`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial

@@ -5,8 +5,6 @@ acknowledged, and compare their reads with this record. At the end of a run all 
 disks and the master's log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 

@@ -10,8 +10,6 @@ Both are from Dean and Barroso, "The Tail at Scale", CACM 2013.
 When the client has its data, it cancels the requests that still wait. A request in service is completed at full cost.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Collection, Mapping

@@ -12,8 +12,6 @@ blocks. The client queries all replicas for the write numbers of these blocks, w
 and flushes it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass
 from functools import partial

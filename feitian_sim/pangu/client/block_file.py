@@ -9,8 +9,6 @@ automatically while the file is in use. After another client has taken the file 
 ``fenced``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Sequence
 from typing import Any
 

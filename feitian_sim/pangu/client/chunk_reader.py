@@ -6,8 +6,6 @@ again when the bytes arrive. A replica that fails either check is reported to th
 client reads from the next. A read may be hedged or tied to a second replica (:mod:`.backup_reads`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Sequence
 from typing import Any
 

@@ -10,8 +10,6 @@ With ``pangu.client.via_primary`` there is no pipeline. All bytes go to the prim
 replica's disk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any, NamedTuple
 

@@ -14,8 +14,6 @@ A read of several pieces of a striped file decodes from the pieces that it reads
 With ``pangu.client.via_primary``, the stripe's primary makes them; only after a failure does the client read itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Mapping, Sequence
 from functools import partial
 from typing import Any

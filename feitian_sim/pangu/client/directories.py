@@ -1,7 +1,5 @@
 """Operations on many files, which can be repeated after a failure. They raise the errors of the client."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ it asks which servers are dead, as a client of Ceph gets the monitors' map, so t
 another.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Generator, Iterable, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Writes a file that a system needs before it can serve, however long Pangu is unavailable."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.pangu.client.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected

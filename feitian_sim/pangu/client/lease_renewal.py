@@ -1,7 +1,5 @@
 """Keeps a chunk's lease while a slow write is in progress. Source: GFS, SOSP 2003, sec. 3.1."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguRejected, RetryState

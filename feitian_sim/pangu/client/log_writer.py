@@ -13,8 +13,6 @@ that chunk may be longer than the acknowledged length; the extra appends are the
 A writer gets the error code ``fenced`` if its log was taken over, and ``sealed`` if its log is sealed.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Calls of a client to the master: retried until they are answered, permanently rejected, or time out."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from functools import partial
 from typing import Any

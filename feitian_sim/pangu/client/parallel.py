@@ -1,7 +1,5 @@
 """Runs several steps of one operation at the same time, inside the operation's own process."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Generator, Sequence
 from functools import partial

@@ -3,8 +3,6 @@
 This only observes: no decision of a client depends on it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from feitian_sim.hardware import Flow

@@ -1,7 +1,5 @@
 """Read operations: locate a file's chunks, read each from a replica, and verify it against acknowledged writes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from itertools import groupby

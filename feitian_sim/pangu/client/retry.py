@@ -1,7 +1,5 @@
 """Errors of Pangu's client, and the driver that applies the client policy to one operation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Self
 

@@ -1,7 +1,5 @@
 """Distinguishes a slow replica from a slow link of the client, which sends the same request to all replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from feitian_sim.kuafu.call import PendingCall

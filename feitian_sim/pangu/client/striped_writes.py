@@ -6,8 +6,6 @@ The file is cut like the dataset (:func:`feitian_sim.pangu.dataset.cut`), so rec
 in :mod:`feitian_sim.pangu.master.stripe_writes`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The client's side of calls that a primary forwards (``pangu.client.via_primary``)."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -8,8 +8,6 @@ An append goes to the file's last chunk, through the primary that holds its leas
 chunk or grants a new lease, with a higher version and without the failed servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Sequence
 from dataclasses import replace
 from functools import partial

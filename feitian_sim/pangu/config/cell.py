@@ -1,8 +1,6 @@
 """Configuration of Pangu: replication, placement, leases, heartbeats, repair, hot chunks, and the preloaded
 dataset."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any, Literal
 

@@ -1,7 +1,5 @@
 """The times at which a server starts copies under ``pangu.repair.periodic_dispatch``, in both models."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 
 #: The golden ratio, whose multiples spread the servers evenly over the period.

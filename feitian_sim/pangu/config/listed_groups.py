@@ -3,8 +3,6 @@
 Disks are numbered as in ``ClusterView.disk_list``; -1 is a piece without a place.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ All reads of a rebuild enter one NIC. If that cannot take them at their rate, ea
 The default slots then grow by the same factor, so that a disk still sends at its rate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Annotated

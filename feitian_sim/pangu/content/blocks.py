@@ -8,8 +8,6 @@ never written takes no memory here, and reads as zeros.
 they are on the disk: reading or copying them costs the same as for written blocks. Faults do not corrupt them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from feitian_sim.kernel import record

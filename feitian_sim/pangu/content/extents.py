@@ -9,8 +9,6 @@ A write may also carry a small value that represents its payload, such as a log 
 covered by the checksum and is corrupted with the bytes, so a reader decodes what its replica actually holds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from operator import attrgetter

@@ -4,8 +4,6 @@ A read of a part finds its extents by their places and checks them alone, as HDF
 (``dfs.bytes-per-checksum``). A replica may have hundreds of thousands of extents, so adding one must not copy the others.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, islice

@@ -4,8 +4,6 @@ The pieces take units of the stripe's bytes in turn; one unit of each is a *row*
 row evenly, as in MinIO, so their lengths are those of :func:`feitian_sim.pangu.dataset.cut` whatever the unit is.
 """
 
-from __future__ import annotations
-
 
 def count_bytes_before(offset_bytes: int, piece: int, stripe_bytes: int, data_count: int, unit_bytes: int) -> int:
     """Return how many of the first ``offset_bytes`` of a stripe's ``stripe_bytes`` of data are in data piece ``piece``.

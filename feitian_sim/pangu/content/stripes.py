@@ -6,8 +6,6 @@ was encoded. Otherwise it returns garbage, which a checksum computed afterwards 
 preloaded dataset's parities is derived from their chunk numbers, like that of its data chunks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from operator import attrgetter
 

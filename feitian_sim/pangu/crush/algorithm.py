@@ -7,8 +7,6 @@ differently: at least 99 % of the groups have the disks that ``crushtool`` gives
 Sources: Weil et al., SC 2006, algorithm 1; "CRUSH Maps" in the Ceph documentation; Jenkins's hash of 1996.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """A CRUSH map and one of its pools, in Ceph's own terms: devices have ids from 0, and buckets have negative ids."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence, Set

@@ -4,8 +4,6 @@ Sources: ``OSDMAP_FLAGS`` and ``OSD_FLAGS`` in "Health checks", "Set Pool Values
 documentation.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 It is JSON with the fields of :class:`MapFile`. Ids are Ceph's, and weights are in TiB times 65,536.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Upmaps are rows of int64[n, 3]: a group, the disk to replace, and its replacemen
 one group apply in their order. Source: Ceph, ``pg_upmap_items`` and the balancer module in upmap mode.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Facts published by Pangu. In tables, times are in seconds and ``time_s`` is the publication time."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 #: In ``run.unfinished``, the load of operations that the platform's own services have started.

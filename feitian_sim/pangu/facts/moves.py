@@ -1,7 +1,5 @@
 """Facts about replica moves for rebalancing, growth or shrinking. Servers are named by their machine."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Facts of Pangu about stripes, and about the protection and the cost of a redundancy scheme."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -4,8 +4,6 @@ Servers are given as machine names, separated by spaces. ``content`` lists exten
 ``writer#sequence+offset:length``, followed by ``=value`` in hexadecimal if the extent has a value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from urllib.parse import quote_from_bytes
 

@@ -1,7 +1,5 @@
 """Invariants of Pangu."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, FlushedBlocksAreHeld

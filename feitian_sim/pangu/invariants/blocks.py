@@ -10,8 +10,6 @@ They are checked against a model of each block, derived from the client guarante
 - Once another client has opened the file, the previous one can neither read nor write it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 They compare what chunk servers, primaries and the active master do with what the disks hold.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

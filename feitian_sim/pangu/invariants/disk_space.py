@@ -1,7 +1,5 @@
 """Invariant of disk space: space reserved for a write or a copy becomes a replica or is released."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig

@@ -10,8 +10,6 @@ When the server drops the replica, time has passed and another master may have d
 missing, in addition to those that faults have destroyed. This second check also covers drops that no master requested.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig

@@ -3,8 +3,6 @@
 Files whose blocks are overwritten have an invariant of their own (:mod:`.blocks`).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 

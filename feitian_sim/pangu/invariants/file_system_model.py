@@ -20,8 +20,6 @@ existing path returns "exists".
     | remove_directory | directory | None or not-empty |
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from feitian_sim.checking.models import Deterministic, Rejection

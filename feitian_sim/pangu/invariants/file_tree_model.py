@@ -7,8 +7,6 @@ with the masters' trees. The preloaded dataset is not modeled: a file that is mo
 tracked without its chunks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import blake2b

@@ -4,8 +4,6 @@ Most compare the contents of the disks at the end of the run with what was ackno
 the state of the masters.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, ClassVar
 

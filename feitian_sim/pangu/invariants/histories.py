@@ -1,7 +1,5 @@
 """Checks that the recorded operation histories of Pangu clients are linearizable."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, ClassVar
 

@@ -3,8 +3,6 @@
 They compare the acknowledgements to writers with what readers got, record by record.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

@@ -1,7 +1,5 @@
 """The invariant of placement: each replica or piece obeys the spread rule when it is placed."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

@@ -5,8 +5,6 @@ A checked run has two phases. In the first, faults strike anywhere. In the *seco
 replicated log has a quorum in it. The system must then recover by using the core alone.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.eventual_invariant import Core

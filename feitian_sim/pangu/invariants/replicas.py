@@ -3,8 +3,6 @@
 Replicas are never compared with each other, so a mistake that all of them share is found too.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on

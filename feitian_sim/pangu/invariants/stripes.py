@@ -1,7 +1,5 @@
 """Erasure-coding invariants: a stripe is durable before use, keeps its fragments, decodes, and is repaired."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.invariant import Invariant, When, on

@@ -1,7 +1,5 @@
 """Warnings for a preloaded dataset that cannot have the fill that the machine list states, or is too small to survey."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

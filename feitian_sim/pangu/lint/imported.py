@@ -1,7 +1,5 @@
 """Lint checks of what the map of an imported Ceph cluster states, and no run simulates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.problem import Problem

@@ -1,7 +1,5 @@
 """Checks of the section ``pangu`` and its loads, and the size limits of records for the services that write them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Lint checks of the spread rule: whether the cluster and the placement policy can keep it, and what it survives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

@@ -5,8 +5,6 @@ left, then reads and writes blocks. The facts that checkers need come from the c
 (:mod:`feitian_sim.pangu.client.block_file`).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation, Steps

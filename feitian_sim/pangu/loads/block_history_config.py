@@ -1,7 +1,5 @@
 """Configuration of the ``block-history`` load, whose clients take turns using random access files."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator

@@ -5,8 +5,6 @@ so requests share a chunk or a block exactly if they would on the whole device. 
 what a read of written data costs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import count
 

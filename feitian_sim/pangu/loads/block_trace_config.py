@@ -1,7 +1,5 @@
 """Configuration of the load that replays block I/O traces."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Literal
 
 from pydantic import BeforeValidator, Field

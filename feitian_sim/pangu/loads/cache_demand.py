@@ -1,7 +1,5 @@
 """The mean traffic of a load through the page caches, for :mod:`feitian_sim.pangu.reads.cache_model`."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -3,8 +3,6 @@
 The demand of a load is an upper bound: the least of what it can ask for and what the servers can serve.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 

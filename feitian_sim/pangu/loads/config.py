@@ -1,7 +1,5 @@
 """Configuration of Pangu's file workloads, including those that record histories for checking."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator

@@ -1,7 +1,5 @@
 """Helpers of Pangu loads: their clients, their files, and the execution of an operation."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import TrafficClass
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient

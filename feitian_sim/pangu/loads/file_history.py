@@ -7,8 +7,6 @@ out may have taken effect, or may do so later.
 Files get their content as snapshots of one file written in advance, because a whole-file write is not atomic.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps

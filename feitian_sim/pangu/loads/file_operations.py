@@ -7,8 +7,6 @@ A :class:`LoadDriver` decides when operations start. If there is no file for an 
 for one, and an open-loop arrival is dropped. Clients are assigned round-robin to the client machines.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, get_args
 

@@ -1,7 +1,5 @@
 """Sets of files that reads and appends choose from: the preloaded dataset, or the files that a load has written."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Protocol
 

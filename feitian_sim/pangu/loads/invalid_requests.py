@@ -1,7 +1,5 @@
 """Invalid requests to Pangu. The fixture is a directory with a file, a sealed log and a random access file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 

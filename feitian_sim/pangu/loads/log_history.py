@@ -6,8 +6,6 @@ and read again. Readers follow the log and its snapshots meanwhile. Invariants c
 (:mod:`feitian_sim.pangu.invariants.logs`).
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 from typing import Any

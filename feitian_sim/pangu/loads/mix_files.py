@@ -16,8 +16,6 @@ In a trace, sizes that less than 1 % of the reads, or of the writes, have are le
 trace, and every operation of a configuration: kept, or dropped for a reason.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

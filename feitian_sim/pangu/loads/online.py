@@ -4,8 +4,6 @@ Each client process first creates its own log file and random access file. All p
 it starts, so that a slow system does not change the later operations of an open-loop workload.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import accumulate, count
 

@@ -5,8 +5,6 @@ configurations. They were imported with :mod:`.mix_files`, which also reads mix 
 and drops.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType

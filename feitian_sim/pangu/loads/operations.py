@@ -4,8 +4,6 @@ All parameters of an operation are drawn when it is planned, from the load's own
 dropped arrival or a retry does not change any later draw.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Literal, get_args

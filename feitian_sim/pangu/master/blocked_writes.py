@@ -10,8 +10,6 @@ The model does not look up the group of a write. Instead each write draws a numb
 number is below the share of inactive groups. A retry draws the same number, as it would hash to the same group.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -33,8 +33,6 @@ The master first seals the open chunk in the same way, which ends every lease on
 the request again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial

@@ -6,8 +6,6 @@ pass over an array. An unmodified chunk of the preloaded dataset takes 7 bytes i
 (:mod:`feitian_sim.pangu.columns`).
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Collection, Sequence
 from dataclasses import replace

@@ -15,8 +15,6 @@ Before that record the chunks stay replicated, and the new fragments do not coun
 step, and a new master restarts it. Its leftovers on disks are collected like orphaned replicas.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ with no records pending, a reply needs confirmation that no other master has bee
 master gets neither commits nor confirmations, so it sends no replies.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

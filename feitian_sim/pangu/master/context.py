@@ -4,8 +4,6 @@ It holds the replicated state and the volatile state: replica locations, the vie
 and the failure detector. Each component (files, chunks, replicas) is a class that works on one :class:`MasterContext`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 

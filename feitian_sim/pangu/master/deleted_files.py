@@ -4,8 +4,6 @@ The hidden name encodes the deletion time and the original name. So the tree of 
 a failover: there is no extra log record or table.
 """
 
-from __future__ import annotations
-
 from urllib.parse import quote, unquote
 
 from feitian_sim.pangu.master.namespace import Namespace

@@ -7,8 +7,6 @@ passes then check only the deferred chunks, until a full server has room again o
 moved. No replica is dropped before it has been copied elsewhere.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ listed in ``Log.then`` and run only once it is durable. Any answer may also depe
 yet. So every :class:`Reply` and :class:`Send` is delayed until all earlier records are durable.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import Fact, record

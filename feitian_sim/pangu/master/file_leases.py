@@ -5,8 +5,6 @@ every writer a full lease term, as HDFS does. If the holder sends no request for
 lease.
 """
 
-from __future__ import annotations
-
 
 class FileLeases:
     """The file leases of one master: the time of each writer's last request."""

@@ -4,8 +4,6 @@ A snapshot shares the chunks of the file (GFS, section 3.4). Nothing is copied, 
 written to again, so the next append to either file starts a chunk of its own.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests

@@ -4,8 +4,6 @@ It is like the OSD map that Ceph's monitors replicate. Chunk reports cannot repl
 disks, and do not distinguish a replica that awaits its backfill from one that the rebalancer has moved.
 """
 
-from __future__ import annotations
-
 from typing import assert_never
 
 from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped

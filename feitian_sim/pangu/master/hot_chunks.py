@@ -7,8 +7,6 @@ invisible to repair and balancing. Clients get its location along with those of 
 A new master does not know about earlier temporary copies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

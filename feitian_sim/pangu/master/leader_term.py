@@ -6,8 +6,6 @@ and no other master can have been elected (:mod:`.commit_log`). When the term en
 and waiting callers learn that this master is no longer the active one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

@@ -5,8 +5,6 @@ durable and that every replica has accepted. So a primary of an older version ca
 :mod:`.chunk_requests` decides when the version is raised and which replicas must accept it.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 
 

@@ -1,7 +1,5 @@
 """The servers that may take one more replica or piece. Used by repair, moves and hot-chunk copies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

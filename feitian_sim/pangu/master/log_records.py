@@ -4,8 +4,6 @@ A record is applied by :class:`~feitian_sim.pangu.master.replicated_state.Master
 records give the same state. The locations of replicas are in none of them: chunk servers report them.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 from feitian_sim.pangu.master.membership import Mode
 from feitian_sim.pangu.master.namespace import FileKind

@@ -5,8 +5,6 @@ on request. This saves simulation time and gives the same result as applying eac
 still charges simulated CPU time for each record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -8,8 +8,6 @@ learns of that when the replicas reject it, and requests a new chunk. If it stil
 end of the file, and so how much of its unacknowledged data was kept.
 """
 
-from __future__ import annotations
-
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Reply

@@ -10,8 +10,6 @@ Each input is a request (:meth:`Master.handle`), the reply of a chunk server (:m
    :mod:`.leader_term` executes them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial

@@ -5,8 +5,6 @@ A server is **in service** unless the operator requested otherwise. An **absent*
 **retired** when it was to be decommissioned, and may be switched off.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

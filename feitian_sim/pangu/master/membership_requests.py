@@ -3,8 +3,6 @@
 A command becomes a record of the log, so a master that restarts in the middle of a drain resumes it.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.facts.moves import DrainStarted
 from feitian_sim.pangu.master.context import MasterContext

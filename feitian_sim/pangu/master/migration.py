@@ -8,8 +8,6 @@ spread rule, a stripe has one move at a time, and none starts while one of its p
 remapped placement groups are chosen and limited by :mod:`.repair.backfills`, and only started and ended here.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

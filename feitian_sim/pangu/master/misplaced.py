@@ -7,8 +7,6 @@ pause for ``heartbeat.timeout``: the other servers of a returning zone bring cop
 A stripe counts as one chunk, and is listed under its first piece. Without a spread rule nothing is tracked.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

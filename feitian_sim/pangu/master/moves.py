@@ -4,8 +4,6 @@ Balancing, draining and the return of misplaced replicas each have their own slo
 repair are. A server that takes part in a repair gets no new move, so that repair goes first.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -5,8 +5,6 @@ since a hundred million file objects would not fit in memory. A dataset file is 
 it is modified.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field

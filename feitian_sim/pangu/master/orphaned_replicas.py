@@ -6,8 +6,6 @@ retries the command, once the chunk is fully replicated elsewhere. Until then a 
 may be the last copy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 

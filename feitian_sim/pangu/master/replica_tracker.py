@@ -12,8 +12,6 @@ An erasure-coded fragment has one copy. If that is missing, the fragment is rebu
 unavailable or lost only if too few fragments remain.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

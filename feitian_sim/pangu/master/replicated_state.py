@@ -5,8 +5,6 @@ volatile. The same records in the same order give the same state on every master
 :mod:`feitian_sim.replog`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import assert_never
 

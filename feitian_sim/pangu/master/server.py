@@ -8,8 +8,6 @@ elected but cannot lead the log, because it cannot reach a quorum of the masters
 One that has lost its disk can never lead the log, and steps down without trying.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Known locations of erasure-coded fragments, used to assess a stripe's risk and to plan its repair."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 import numpy as np

@@ -5,8 +5,6 @@ computed and take no memory: k consecutive chunks each, with the parity chunks n
 deleted chunk is kept as long as a file references another chunk of its stripe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 import numpy as np

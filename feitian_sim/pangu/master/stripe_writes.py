@@ -10,8 +10,6 @@ lost a piece, or if its client's deadline has passed. The client then starts ove
 a failover: the new master does not know the pieces, and has them dropped when they are reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Trace facts of masters, for checkers: applied records, the resulting state, clone and drop commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 from typing import assert_never

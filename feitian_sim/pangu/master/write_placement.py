@@ -1,7 +1,5 @@
 """Chooses the servers of new replicas and stripes, and fewer of them if ``pangu.min_pieces`` allows it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

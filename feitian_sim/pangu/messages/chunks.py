@@ -4,8 +4,6 @@ Bytes travel as separate flows; a message carries only their description (extent
 from the master are in ``messages``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import field, replace
 

@@ -1,7 +1,5 @@
 """Error codes in the answers of masters and chunk servers."""
 
-from __future__ import annotations
-
 from feitian_sim.pangu.messages.blocks import BlocksRefused
 from feitian_sim.pangu.messages.chunks import AppendRefused, PullRefused, WriteRefused
 from feitian_sim.pangu.messages.master import CloneFailed, Failed

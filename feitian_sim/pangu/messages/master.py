@@ -4,8 +4,6 @@ Machines that serve chunks are named by their index, chunks by their number. Mes
 are in :mod:`feitian_sim.pangu.messages.chunks`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

@@ -5,8 +5,6 @@ client that may write the cluster's files may write all its chunks. Only platfor
 among servers and masters.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

@@ -1,7 +1,5 @@
 """Erasure-coding messages: stripe locations, commands to encode a stripe or rebuild a fragment, and coded writes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field
 

@@ -1,7 +1,5 @@
 """Metrics of the extra load of hedged and tied reads."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, compute_ratio

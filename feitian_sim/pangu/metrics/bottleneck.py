@@ -1,7 +1,5 @@
 """Metrics for the share of the time in which repair waited (:mod:`..repair_limits`), or a loss was undetected."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

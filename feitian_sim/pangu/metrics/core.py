@@ -1,7 +1,5 @@
 """Metrics of Pangu, computed from its facts."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Callable, Mapping
 from functools import partial

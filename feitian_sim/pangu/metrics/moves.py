@@ -1,7 +1,5 @@
 """Metrics of replica moves (rebalancing, growth, drains) and of temporary copies of hot chunks."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 from math import fsum

@@ -4,8 +4,6 @@ Periods are float arrays of shape [n, 2]: disjoint starts and ends in seconds, a
 run is infinite.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.intervals import merge_intervals

@@ -1,7 +1,5 @@
 """Metrics for comparing replication and erasure codes; measured when ``pangu.redundancy`` is set."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 

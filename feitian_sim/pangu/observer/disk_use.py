@@ -1,7 +1,5 @@
 """Disk use and capacity of each machine, as arrays that are updated incrementally when machines change."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

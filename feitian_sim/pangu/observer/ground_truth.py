@@ -3,8 +3,6 @@
 For probes, metrics and checks only.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

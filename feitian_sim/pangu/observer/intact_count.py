@@ -1,7 +1,5 @@
 """The number of good replicas of each chunk on the disks, updated incrementally for changed servers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

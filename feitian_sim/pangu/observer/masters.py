@@ -3,8 +3,6 @@
 Platform processes do not use this module; they find the active master through Nuwa.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.hardware import Machine

@@ -4,8 +4,6 @@ A master knows its own repairs and moves, but by the end it may be down, or repl
 So this observer remembers the work that the last master had in progress.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted, Traffic

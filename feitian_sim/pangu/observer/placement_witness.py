@@ -5,8 +5,6 @@ the master and the disks disagree, the doubt favours the master: a copy makes a 
 and a server is an alternative only if it is one both in truth and as far as the master knows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from feitian_sim.hardware import Machine

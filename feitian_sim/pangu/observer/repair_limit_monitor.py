@@ -1,7 +1,5 @@
 """Measures for how long repair runs, and why it waits (:mod:`..repair_limits`), when each transfer is simulated."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.kernel import SECOND

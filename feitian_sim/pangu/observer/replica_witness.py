@@ -4,8 +4,6 @@ The witness reads the disks when a chunk is sealed, a replica is copied, a drop 
 flushed, and at the end. It recomputes the checksums instead of trusting the servers. Without a checker it does nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial

@@ -7,8 +7,6 @@ at a new simulated time, it evaluates the state left by the previous changes, an
 changes as ``since_ns``. The results therefore do not depend on the sampling period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine

@@ -4,8 +4,6 @@ Only the servers that ``cluster.sample_machines`` names are sampled, since a sam
 chunk is under-replicated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from feitian_sim.hardware.inventory import matches

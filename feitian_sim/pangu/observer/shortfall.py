@@ -1,7 +1,5 @@
 """Shortfall: how many sealed chunks are missing 0, 1, 2, ... replicas, updated incrementally."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import chain, zip_longest
 from typing import NamedTuple

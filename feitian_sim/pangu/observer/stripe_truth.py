@@ -1,7 +1,5 @@
 """Ground truth of erasure-coded stripes: what the fragments on the disks decode to. For checks only."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.kernel.names import join_names

@@ -1,7 +1,5 @@
 """Measures what is in use during the repairs and moves of the explicit model."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from functools import partial

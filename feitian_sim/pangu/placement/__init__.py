@@ -8,8 +8,6 @@ servers fill up first, and a rebalancer (``pangu.rebalance``) evens out the util
 A scenario can load a custom policy as ``file.py:Class``, a subclass of :class:`PlacementPolicy`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any

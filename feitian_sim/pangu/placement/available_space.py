@@ -1,7 +1,5 @@
 """The ``available-space`` policy: samples two servers and favors the one with lower disk use."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

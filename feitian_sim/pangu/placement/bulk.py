@@ -7,8 +7,6 @@ compatible servers. Rows that find none in a few tries (a one-server rack among 
 policy sees lags by at most one block, and no server is filled beyond its capacity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 import numpy as np

@@ -4,8 +4,6 @@ The loop is the equivalent of :meth:`SpreadRule.completed`. It draws servers unt
 have, and only scans all servers if a few draws fail.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The ``cell`` policy: keeps all replicas of a chunk within one small, fixed group of servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """The cluster map for hash-based placement: servers, disks, weights, and each placement group's disks."""
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Sequence

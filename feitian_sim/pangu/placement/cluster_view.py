@@ -1,7 +1,5 @@
 """The master's view of the chunk servers, used for placement and repair; one row per server."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from copy import copy
 from dataclasses import dataclass

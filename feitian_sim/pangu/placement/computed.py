@@ -4,8 +4,6 @@ A policy with groups of disks computes the place of each group. Any other gets, 
 stream that depends only on its number, so that the policy can be asked for the same chunk on other servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

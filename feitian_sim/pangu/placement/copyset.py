@@ -1,7 +1,5 @@
 """The ``copyset`` policy: places chunks only on a few fixed groups of servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

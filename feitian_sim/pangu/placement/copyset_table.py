@@ -1,7 +1,5 @@
 """The copysets of a cluster: the original ones, and the versions of each in which substitutes replace members."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """``crush``: placement groups, hashed to disks as Ceph does."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field, PrivateAttr

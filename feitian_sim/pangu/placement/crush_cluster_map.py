@@ -1,7 +1,5 @@
 """Applies CRUSH to the disks of a cluster, with a generated tree and rule."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Self
 

@@ -5,8 +5,6 @@ its weight changes in proportion. A disk or machine that is gone leaves the tree
 free ids, as in Ceph, and the weight of their capacity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import count, pairwise

@@ -5,8 +5,6 @@ of one piece becomes one step, such as ``chooseleaf firstn 0 type rack``. A high
 ``{rack: 2}``, six pieces go to three racks, and to two hosts in each.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

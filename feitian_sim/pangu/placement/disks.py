@@ -13,8 +13,6 @@ of :func:`compute_retry_rank`, for the first attempt that gives a disk which the
 would put it on the neighboring disk, so that few pairs of disks would share stripes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache, lru_cache
 from typing import Any

@@ -5,8 +5,6 @@ divides the number of servers and no failure domain is too large. What does not 
 sets of lower weight. The weight of a set is its relative share of the data.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel import Stream

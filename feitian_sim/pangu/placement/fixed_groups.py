@@ -10,8 +10,6 @@ Repairs and drains keep the number of copysets that hold data:
 All masters share the policy, so substitutes outlast a failover, like the copysets themselves.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from contextlib import suppress

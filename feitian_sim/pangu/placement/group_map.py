@@ -4,8 +4,6 @@ The disks follow from the :class:`.ClusterMap`, so the groups of a lost disk go 
 numbered as in ``ClusterView.disk_list``; -1 is no disk.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

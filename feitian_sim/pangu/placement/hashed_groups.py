@@ -3,8 +3,6 @@
 Base of ``crush`` and ``rendezvous``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import ClassVar

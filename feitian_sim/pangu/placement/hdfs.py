@@ -1,7 +1,5 @@
 """``hdfs``: one replica near the writer, two on one other rack, and stripes on as many racks as possible."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

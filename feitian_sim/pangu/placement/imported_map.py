@@ -14,8 +14,6 @@ generated too. The balancer always has the tolerance of the imported layout, so 
 capacity by another balancer.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple

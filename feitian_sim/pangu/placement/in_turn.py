@@ -1,7 +1,5 @@
 """Sequential placement of millions of chunks, choosing each replica by the current fill of a few servers."""
 
-from __future__ import annotations
-
 import numpy as np
 import numpy.typing as npt
 

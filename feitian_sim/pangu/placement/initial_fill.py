@@ -9,8 +9,6 @@ If the list states the fill of each disk, replicas then move between the disks o
 of disks remaps whole groups instead, which keeps its risk of loss.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

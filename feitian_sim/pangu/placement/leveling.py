@@ -1,7 +1,5 @@
 """Moves pieces between the disks of each server until each holds its target, such as its stated fill."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.pangu.placement.mixing import Floats, convert_to_uniforms, hash_pairs

@@ -1,7 +1,5 @@
 """The groups of a real cluster, as ``pangu.placement.map`` lists them. Hashing decides what is not listed."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The groups of an imported pool on the imported hardware, with the upmaps and the tolerance that the dump implies."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import lru_cache

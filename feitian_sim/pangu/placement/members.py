@@ -1,7 +1,5 @@
 """The servers from which a policy builds its fixed groups."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

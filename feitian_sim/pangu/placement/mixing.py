@@ -1,7 +1,5 @@
 """Hash functions for placement policies that compute locations instead of choosing them at random."""
 
-from __future__ import annotations
-
 import numpy as np
 import numpy.typing as npt
 

@@ -1,7 +1,5 @@
 """``node-group``: the first replica anywhere, the others on the next few servers of a ring."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """Counts the chunks or stripes that break the rule of a policy that has no spread rule, for both models."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The ``pangu`` policy: spreads replicas over racks and power domains, and favors emptier servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import ClassVar, Literal

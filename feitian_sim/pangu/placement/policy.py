@@ -11,8 +11,6 @@ A policy may come from the user, so its answers are checked before they are used
 unknown or dead server would otherwise cause an error much later and somewhere else.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple

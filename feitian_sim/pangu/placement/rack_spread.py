@@ -1,7 +1,5 @@
 """``rack-spread``: every replica on another rack."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 import numpy as np

@@ -1,7 +1,5 @@
 """``random``: any distinct servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """The ``rendezvous`` policy: places each group of chunks on the disks with the highest hash scores."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Literal, Self
 

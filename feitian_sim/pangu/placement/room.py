@@ -4,8 +4,6 @@ A disk has room for a piece if it is no fuller than the limit afterwards. Its *h
 Repairs, drains and rebalancing have one limit, and the writes of clients another. A dataset may start above both.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -5,8 +5,6 @@ form a laminar matroid: choosing one legal server after another finds a placemen
 the domains are.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 

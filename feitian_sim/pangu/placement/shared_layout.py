@@ -4,8 +4,6 @@ The parent's bulk method uses its random numbers in another order than ``place``
 repairs, for example, would otherwise start from another layout, and be compared with its parent on other lost chunks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import deepcopy
 

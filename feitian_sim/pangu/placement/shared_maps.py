@@ -1,7 +1,5 @@
 """Lets the layouts and surveys of one design use the same cluster maps, which take seconds on a large cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -3,8 +3,6 @@
 The rule says which servers are legal, and the policy chooses among them (:meth:`PlacementPolicy.chooser`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

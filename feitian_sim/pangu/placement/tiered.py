@@ -1,7 +1,5 @@
 """The ``tiered`` policy: puts each chunk's last replica in a separate backup tier, using few copysets."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

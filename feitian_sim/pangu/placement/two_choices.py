@@ -1,7 +1,5 @@
 """The ``two-choices`` policy: samples two servers and picks the less full."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Literal
 

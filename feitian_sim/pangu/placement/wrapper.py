@@ -1,7 +1,5 @@
 """The base class of policies that restrict the choices of another."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from pydantic import PrivateAttr

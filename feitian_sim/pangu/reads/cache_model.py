@@ -6,8 +6,6 @@ The batched model draws its hits from this state. The explicit model starts from
 (:mod:`feitian_sim.pangu.chunkserver.page_cache`).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from functools import cache, partial

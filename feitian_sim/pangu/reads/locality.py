@@ -1,7 +1,5 @@
 """Counts the bytes that a reader gets by how far they have travelled. Both models use it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

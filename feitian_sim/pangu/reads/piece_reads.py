@@ -1,7 +1,5 @@
 """Parallel reads of erasure-coded fragments, for clients and chunk servers that decode or encode."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 

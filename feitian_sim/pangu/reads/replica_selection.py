@@ -3,8 +3,6 @@
 A scenario can load a custom policy as ``file.py:Class``, a subclass of :class:`ReplicaSelector`.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

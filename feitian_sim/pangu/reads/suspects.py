@@ -4,8 +4,6 @@ Without it every cached chunk location on a dead server costs a client a timeout
 by the streams of one client).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 #: A server that has missed this many heartbeats is stale: the master suspects it without a failed call.

@@ -3,8 +3,6 @@
 A scenario can load a custom rebalancer as ``file.py:Class``, a subclass of :class:`Rebalancer`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any

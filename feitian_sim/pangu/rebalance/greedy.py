@@ -1,7 +1,5 @@
 """The ``greedy`` rebalancer: moves replicas from the fullest to the emptiest server, like Ceph's upmap."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

@@ -1,7 +1,5 @@
 """``lazy``: nothing is moved; new and repaired replicas go to the emptiest servers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

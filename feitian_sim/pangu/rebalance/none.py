@@ -1,7 +1,5 @@
 """``none``: replicas stay where they are."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation

@@ -1,7 +1,5 @@
 """Builder of a rebalancing plan: tracks the projected disk use and finds moves that still fit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache, cached_property
 from itertools import filterfalse, islice, tee

@@ -6,8 +6,6 @@ until disk use has changed, or for a pause that doubles each time. The moves of 
 (:mod:`.remapping`) come before those of the rebalancer.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -6,8 +6,6 @@ the next call. Moves have
 their own concurrency and bandwidth limits. A server that is repairing takes part in no move, so that repair goes first.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field

@@ -6,8 +6,6 @@ after a repair, moves as many pieces as the function does. A move to a server th
 Policies that backfill have their own mechanism.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from copy import deepcopy

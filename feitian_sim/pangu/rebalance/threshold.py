@@ -1,7 +1,5 @@
 """The ``threshold`` rebalancer: brings disk use within a band around the mean, like the HDFS balancer."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """``two-choices``: a chunk of a random over-full server goes to the less full of two others."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

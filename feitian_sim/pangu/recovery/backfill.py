@@ -12,8 +12,6 @@ The caller plans all backfills again whenever the cluster changes. It then repea
 A step that does start lies between :func:`begin_turns` and :func:`end_turns`, which apply :mod:`.map_changes`.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

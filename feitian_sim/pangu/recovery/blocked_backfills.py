@@ -7,8 +7,6 @@ doc/rados/troubleshooting/troubleshooting-pg.rst (``undersized``) and doc/rados/
 (``PG_BACKFILL_FULL``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """Measures the utilisation of disks and links while repairs or moves are in progress, in both models."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import reduce
 

@@ -10,8 +10,6 @@ leaves out a new disk whose backfill has yet to start, and so lengthens that bac
 for which the group has no disk is left out until it has one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

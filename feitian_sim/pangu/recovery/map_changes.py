@@ -8,8 +8,6 @@ a turn that copies nothing. So a queue with w such groups is empty w sleeps afte
 Source: Ceph 16, ``PG::on_active_actmap``, ``PG::queue_recovery`` and ``OSD::do_recovery``.
 """
 
-from __future__ import annotations
-
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.record import Record, Rows
 

@@ -5,8 +5,6 @@ runs, the time is attributed to the reason why the missing replicas wait. The li
 long as it holds chunks back. :mod:`.copy_meter` measures what running copies use, including their slots.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple

@@ -4,8 +4,6 @@ The code decides what is read (:meth:`.Redundancy.repair_reads`), the master dec
 and the plan decides how the data moves. :mod:`feitian_sim.pangu.chunkserver.repair_transfers` executes it.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

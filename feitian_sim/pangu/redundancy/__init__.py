@@ -9,8 +9,6 @@ A scenario names a scheme in a short form: ``replicas-3``, ``rs-6-3`` (Reed-Solo
 :class:`ErasureCode`.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

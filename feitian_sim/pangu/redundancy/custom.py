@@ -1,7 +1,5 @@
 """The base class of a user's own erasure code, and the value of ``pangu.redundancy`` that names one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from functools import cached_property

@@ -6,8 +6,6 @@ for one loss in its group, and each global parity for one more loss anywhere. Fo
 field, so a library that works on bytes may decode fewer loss patterns.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property

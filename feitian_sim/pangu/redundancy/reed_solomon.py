@@ -3,8 +3,6 @@
 These are Reed-Solomon codes and replication.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import comb

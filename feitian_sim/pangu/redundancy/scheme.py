@@ -1,7 +1,5 @@
 """The interface of redundancy schemes: replication and erasure codes."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from copy import copy

@@ -10,8 +10,6 @@ distribution of the replacement time (an M/G/infinity queue). At deficit d the c
 fewer pieces. Counting and failure biasing estimate these losses, and each deficit is weighted by its share of the time.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -12,8 +12,6 @@ a random burst that contains a copyset drawn beforehand. On a small cluster ever
 if thousands of plain random bursts all lose data, since the estimator would scatter around that value.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The ``durability:`` section: horizon, sample sizes, and a repair time that is stated instead of simulated."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

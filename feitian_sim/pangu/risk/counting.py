@@ -11,8 +11,6 @@ is the leading-order term in the probability that a fragment is missing; the con
 Counting ignores outages, and overlaps of a burst with other failures. If these can occur, its result is a lower bound.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from itertools import combinations

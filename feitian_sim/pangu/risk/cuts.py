@@ -8,8 +8,6 @@ Policies treat sets differently by their *shape*: how many pairs of their server
 So each shape is estimated by itself, and its unseen cuts are taken to be random sets of that shape.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

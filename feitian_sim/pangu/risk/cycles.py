@@ -18,8 +18,6 @@ as rows of arrays.
   source is learned separately for each class.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, fields

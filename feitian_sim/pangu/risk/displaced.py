@@ -12,8 +12,6 @@ The placement without one, two or three domains is taken from the simulation. Co
 losses of each such state, which is weighted by its share of the time. Domains of different sources are not combined.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

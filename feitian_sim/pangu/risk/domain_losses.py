@@ -4,8 +4,6 @@ Domains may differ in size and hold several pieces of a stripe. The last stripe 
 Weighted rows are extrapolated (:mod:`.unseen`).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

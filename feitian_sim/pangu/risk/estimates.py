@@ -1,7 +1,5 @@
 """Estimated values with a 95 % confidence interval and effective sample size, and data-loss estimates."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ laminar matroid, so a group has a legal place exactly if the root takes all its 
 legal group can then stay where they are. The same sum, in bytes, gives the most data that legal places can hold.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from copy import deepcopy
 

@@ -10,8 +10,6 @@ That is exact if all episodes of a size endanger equally many groups. If they di
 Biometrics 1987), so the upper end of the interval also allows for the differences that the episodes with two rows show.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """A layout: the locations of all replicas, and the copysets (sets of servers that hold a whole chunk)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass

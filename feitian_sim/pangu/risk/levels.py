@@ -3,8 +3,6 @@
 Every count is for the worst choice of domains, lost at the same time and before any repair.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 

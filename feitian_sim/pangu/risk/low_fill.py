@@ -1,7 +1,5 @@
 """The warning that results hold only for a nearly empty cluster."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig

@@ -10,8 +10,6 @@ until the servers are as even as the rule allows. Data on a removed server must 
 *Costs*: the price and the annual cost of the cluster, from the configured prices.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Metrics of the dataset's placement, computed from the replica locations without simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -10,8 +10,6 @@ those that destroy one row and two (Shen, Chao and Lin, Ecology 84, 2003). Fixed
 This is up to a quarter too low for wide codes, whose outages of one size differ widely.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

@@ -3,8 +3,6 @@
 Source: "Stretch Clusters" in the Ceph documentation.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.pangu.placement.policy import Ints, Servers

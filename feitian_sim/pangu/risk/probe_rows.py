@@ -4,8 +4,6 @@ The groups that miss several pieces are few, and are repaired first and in paral
 So a probe gets a table of its own: a row for each real group at the probed level, or enough rows of a small weight.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

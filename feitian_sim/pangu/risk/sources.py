@@ -5,8 +5,6 @@ each event. Disks that fail individually are domains with one member each. A bur
 domain whose members are all machines.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal

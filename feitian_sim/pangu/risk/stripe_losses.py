@@ -10,8 +10,6 @@ P(any loss) is counted or estimated as in :mod:`.bursts` (Karp and Luby, FOCS 19
 copysets. The last stripe of a dataset counts as full.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

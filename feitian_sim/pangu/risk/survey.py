@@ -6,8 +6,6 @@ A run whose scenario has ``pangu.survey`` surveys its dataset's layout before th
 Weighted rows are extrapolated to the whole dataset: see :mod:`.unseen` and :mod:`.cuts`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from copy import deepcopy

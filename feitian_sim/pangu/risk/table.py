@@ -1,7 +1,5 @@
 """Placement table: the disk of every replica or fragment, and the data that a set of failed disks destroys."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property

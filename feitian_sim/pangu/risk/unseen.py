@@ -16,8 +16,6 @@ set is how likely the set is relative to the average set: a set of fuller member
 with the probability ``exp(-density * rate)``.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -4,8 +4,6 @@ A result is rejected if its effective sample is below 100, or if it differs by m
 applicable closed form, from the other rare-event method, or from the plain simulation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 

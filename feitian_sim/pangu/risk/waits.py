@@ -6,8 +6,6 @@ Waits are measured by probes: a probe picks a random group, fails the devices of
 simultaneously, and lets the simulation repair them.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The report of ``feitian assess``: lost data first, then the user's choice, then the table of designs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 from functools import partial

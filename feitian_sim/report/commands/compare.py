@@ -1,7 +1,5 @@
 """The report of a comparison: a table with a column for each variant, the choice, and the differences in detail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

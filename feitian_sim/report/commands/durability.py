@@ -1,7 +1,5 @@
 """The report of ``feitian durability``: the risks and the nines of each variant, and how they are known."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path

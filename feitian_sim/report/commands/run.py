@@ -3,8 +3,6 @@
 The Summary and the Expectations cover all runs. Everything else is of run 0, and says so if there are several.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path

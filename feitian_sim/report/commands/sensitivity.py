@@ -1,7 +1,5 @@
 """The report of a sensitivity study: what the metric rests on, and the effect of each setting that matters."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The report of a sweep: a table with a column for each variant."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

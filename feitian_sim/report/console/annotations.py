@@ -3,8 +3,6 @@
 A stored table keeps its rows, so ``feitian why`` knows each of its facts by the same name.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping

@@ -5,8 +5,6 @@ to its failures, its facts of the timeline, its slowest requests and an evenly s
 are always computed from all facts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Builds Dayu's rollout page: the steps, the health check results and the operator's choices."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import Any

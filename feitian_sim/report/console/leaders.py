@@ -1,7 +1,5 @@
 """Which machine had the leader of each role, and the primary of each database, at each time."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Integers are split into byte planes, as in Parquet's BYTE_STREAM_SPLIT, so that 
 Non-decreasing sequences are delta-encoded. Each distinct string is stored once.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import zlib

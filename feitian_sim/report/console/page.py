@@ -1,7 +1,5 @@
 """Builds the console page: the JSON document with all its data, and the HTML file that embeds it."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

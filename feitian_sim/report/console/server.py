@@ -5,8 +5,6 @@ pages of other sites cannot send. All state is in the rollout folder, so the ope
 command line.
 """
 
-from __future__ import annotations
-
 import errno
 import hmac
 import secrets

@@ -5,8 +5,6 @@ reconstructed from them, and windows end at samples. The totals of requests and 
 starts or ends, and those of Pangu's copies in the explicit model when copies start and end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The state of every server at the worst moment of a run, for the grid of racks on the page."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path

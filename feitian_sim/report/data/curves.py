@@ -3,8 +3,6 @@
 Figures and the page read :class:`RunCurves`. The console and trace files read :func:`build_curves`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ Both follow the rule of the table of phases (:mod:`~feitian_sim.runtime.segment_
 or to the start of the last trigger that it met.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 A view is a list of changes, so its size grows with the number of changes, not with machines times samples.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The explicit model records every change. The batched model records losses and full redundancy, with samples in between.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

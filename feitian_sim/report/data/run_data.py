@@ -4,8 +4,6 @@ The report uses only files and facts, never a model. It reads the tables of each
 without its faults, if that was run), the summary with its verdicts, and the resolved scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from copy import deepcopy
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The figures that runs and studies share show the mean over runs with its confide
 figures of single systems show the median, with a band from the minimum to the maximum. Few runs have no band.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

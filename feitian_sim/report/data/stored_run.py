@@ -1,7 +1,5 @@
 """Stored run: one finished run of a results folder with all its tables, for the console and for exports."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

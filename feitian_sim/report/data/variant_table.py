@@ -1,7 +1,5 @@
 """The table of a sweep or a comparison as numbers: a row for each value, and a column for each variant."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The variants of a sweep or a comparison, with the names and units under which figures show them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

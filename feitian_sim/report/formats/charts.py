@@ -3,8 +3,6 @@
 uPlot is vendored in ``static/uplot/`` with its licence, so that neither needs a network.
 """
 
-from __future__ import annotations
-
 from importlib.resources import files
 
 

@@ -3,8 +3,6 @@
 A plain link would not do: Chromium ignores ``download`` on a link to a local file, and a page is often sent alone.
 """
 
-from __future__ import annotations
-
 import gzip
 from base64 import b64encode
 from collections.abc import Iterable

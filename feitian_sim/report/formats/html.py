@@ -4,8 +4,6 @@ Figures over time are interactive; the others are the SVG of ``figures/``, inlin
 external resource. All its content comes from the results folder, so the page and the tables cannot differ.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext

@@ -1,7 +1,5 @@
 """Renders a report as a fragment of HTML, with its own style for tables and the notebook's font and colours."""
 
-from __future__ import annotations
-
 from feitian_sim.report.build import attach_diagnostics
 from feitian_sim.report.formats.html import fill_template, list_unabridged
 from feitian_sim.report.model import Report

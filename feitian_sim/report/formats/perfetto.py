@@ -8,8 +8,6 @@ Slices of one track must nest. So overlapping slices go to several tracks of the
 Anything unfinished at the end of the run has no end in the trace either.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Lays out the page's grid of racks, so that a cluster of any size fills about the same area."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass

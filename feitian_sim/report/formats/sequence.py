@@ -4,8 +4,6 @@ Results store no messages, so the run is repeated. Each process is a participant
 the messages were sent. Notes show faults, stops, restarts, new leaders, calls without a reply, and a violation.
 """
 
-from __future__ import annotations
-
 import re
 import textwrap
 import unicodedata

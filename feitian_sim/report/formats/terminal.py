@@ -1,7 +1,5 @@
 """Lays a report out for a terminal. Text is wrapped to the width, but nothing is left out to fit."""
 
-from __future__ import annotations
-
 import io
 import re
 import textwrap

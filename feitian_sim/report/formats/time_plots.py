@@ -3,8 +3,6 @@
 Each figure's element holds its :class:`TimePlot` as JSON, in seconds and base units.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

@@ -5,8 +5,6 @@ a shuffle. If that would create more than a million edges, each task becomes a s
 Facts do not record data sizes, so the workflow has no files. Simulated time 0 is the Unix epoch.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

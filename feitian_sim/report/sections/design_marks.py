@@ -1,7 +1,5 @@
 """Decides which cells of a table of designs are failing, and which is the best of its row."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.planning.model import RepairOutcome, Room
 from feitian_sim.experiments.planning.table.choice import is_tie
 from feitian_sim.experiments.planning.table.rows import (

@@ -1,7 +1,5 @@
 """Groups and formats the rows of a table of designs. Only the rows that the table has are shown."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

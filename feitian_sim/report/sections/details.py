@@ -1,7 +1,5 @@
 """The parts of the report of a run that only ``--all`` and the page show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """How runs and studies show a count that is estimated from a sample of the requests."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.number_format import format_number
 
 ESTIMATE_MARK = "\N{ALMOST EQUAL TO}"

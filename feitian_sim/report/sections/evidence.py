@@ -1,7 +1,5 @@
 """Says in plain words what the values of a report were compared with, and whether that covers its scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.experiments.results.manifest import Setup

@@ -1,7 +1,5 @@
 """The Expectations in the report of a run: a violated invariant, or each expectation with its mark and its value."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from textwrap import dedent
 

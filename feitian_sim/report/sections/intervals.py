@@ -1,7 +1,5 @@
 """Formats an estimate with its confidence interval. An end that is None or infinite is open."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 

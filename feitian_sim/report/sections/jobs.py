@@ -1,7 +1,5 @@
 """The jobs in the report of a run: a table of where their time went."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from types import MappingProxyType

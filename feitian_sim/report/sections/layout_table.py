@@ -1,7 +1,5 @@
 """The rows on the layout of each design, which ``feitian assess --all`` prints: balance, copysets and movement."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
 

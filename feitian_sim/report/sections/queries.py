@@ -1,7 +1,5 @@
 """The first rows of each query's result in the report of a run."""
 
-from __future__ import annotations
-
 import csv
 from io import StringIO
 from itertools import islice

@@ -1,7 +1,5 @@
 """The tables on the page of a study that have the values of its single runs, and a command or a link for each run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The header and the Summary in the report of a run."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import describe_model, is_request_count
 from feitian_sim.experiments.answer.stalls import PAUSE_LABEL, PAUSE_NOTE, Stall

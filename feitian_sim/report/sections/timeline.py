@@ -1,7 +1,5 @@
 """The Timeline in the report of a run: its faults and operations, the periods of its systems, and their decisions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """The sections of a report on the utilisation during repair, drains, rebalancing and the workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

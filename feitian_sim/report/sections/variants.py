@@ -1,7 +1,5 @@
 """The table that sweeps and comparisons print: Summary, expectations, timeline and workloads, by variant."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The warnings and notes that the report of a run derives from the stored results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from math import ceil
 

@@ -1,7 +1,5 @@
 """The Workloads in the report of a run: a row for each workload, and the table of a workload's phases."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Invariants that hold for the servers of every subsystem."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.runtime.invariants.commands import CommandsKeepTheirOrder, RequestsTakeEffectOnce

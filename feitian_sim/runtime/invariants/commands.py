@@ -1,7 +1,5 @@
 """Safety invariants: an operator's commands take effect in order, and retried requests at most once."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 

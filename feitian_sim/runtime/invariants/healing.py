@@ -1,7 +1,5 @@
 """Liveness invariants of design rule 10: after the faults, every subsystem is healthy again, at its normal cost."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping
 from typing import TYPE_CHECKING
 

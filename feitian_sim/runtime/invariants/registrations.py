@@ -1,7 +1,5 @@
 """Liveness invariants for all servers: leader election, worker registration and service discovery."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Protocol
 

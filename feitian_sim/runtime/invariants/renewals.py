@@ -1,7 +1,5 @@
 """Liveness invariants for the renewal of capabilities, keys, leases and sessions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, ClassVar, Protocol
 

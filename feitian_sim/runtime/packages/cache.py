@@ -3,8 +3,6 @@
 A download belongs to the process that started it. If the process dies, its next incarnation requests the package again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import partial
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """Scenario settings for distributing and unpacking packages."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

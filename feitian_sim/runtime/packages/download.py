@@ -1,7 +1,5 @@
 """Downloads one package to a machine's disk: block by block from peers, or entirely from the source."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heappop, heappush

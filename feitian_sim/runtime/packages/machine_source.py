@@ -4,8 +4,6 @@ A platform that is not deployed yet has no file system. Its packages are stored 
 bootstrapped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Messages about packages between the processes of different machines. Each docstring names sender and receiver."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 
 

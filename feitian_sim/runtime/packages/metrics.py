@@ -1,7 +1,5 @@
 """Metrics of packages: how long they take to arrive, and from where they come."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, compute_ratio

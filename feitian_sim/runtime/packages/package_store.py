@@ -4,8 +4,6 @@ Stored blocks survive machine crashes, so no block needs to be fetched twice. Th
 store is not notified of a disk loss, so each query checks the disk.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.disk.disk import Deposit
 from feitian_sim.kernel import Simulation

@@ -4,8 +4,6 @@ A hash of the package's name selects the machine that tracks it. So no lookup is
 machines. If that machine does not answer, the next machine becomes the tracker.
 """
 
-from __future__ import annotations
-
 import google_crc32c
 
 from feitian_sim.hardware import DataCenter

@@ -1,7 +1,5 @@
 """The settings that a subsystem gives to its package caches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

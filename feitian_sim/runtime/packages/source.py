@@ -1,7 +1,5 @@
 """The source of packages: the origin that supplies package blocks when no peer can send them."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any, Protocol
 

@@ -14,8 +14,6 @@ a tracker receives one message per block and machine, and Kuafu takes 20 us for 
 longer than handling these messages for all machines, which is 20 ms for 1,000 machines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache

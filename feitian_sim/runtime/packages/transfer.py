@@ -1,7 +1,5 @@
 """The transfer of a part of a package to the machine that has requested it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

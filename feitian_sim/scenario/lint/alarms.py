@@ -1,7 +1,5 @@
 """Checks of Shennong's alarm rules against the gauges and roles of other systems, and the kinds of faults."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 
 from feitian_sim.faults.cluster_names import build_places, process_name

@@ -1,7 +1,5 @@
 """Lints the ``check`` section for unknown ids, profiles and loads, and for unsurvivable fault budgets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from difflib import get_close_matches
 

@@ -1,7 +1,5 @@
 """Counts the replicas that are repaired after the faults of a scenario, without simulating it."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from feitian_sim.faults.cluster_names import Places, build_places, parse_machine, parse_rack

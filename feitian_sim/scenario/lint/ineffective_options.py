@@ -5,8 +5,6 @@ gets a warning only if its value differs from the default. The keys that the bat
 :mod:`.batched_limits`, because ``feitian durability`` uses that model for any scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.faults.kinds.power import ClusterBrownout, RackPowerLoss

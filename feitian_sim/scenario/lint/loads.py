@@ -1,7 +1,5 @@
 """Pure checks of a scenario's workloads, which run before anything is built."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Lint rules for ``clients_on`` of loads, and ``first_leader`` of services."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.hardware.location import Location, select_client_machines

@@ -1,7 +1,5 @@
 """Checks that each membership change in ``nuwa.commands`` is possible after the earlier changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import build_places, parse_machine

@@ -1,7 +1,5 @@
 """What the chosen models cannot run. Lint and the platform reject it by the same rule, :func:`list_unsupported`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.ports import JOB_KINDS

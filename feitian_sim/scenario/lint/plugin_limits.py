@@ -1,7 +1,5 @@
 """Checks of a scenario's loaded plug-ins: those that the batched model cannot run, and those that are slow at scale."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator
 

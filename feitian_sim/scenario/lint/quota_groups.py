@@ -3,8 +3,6 @@
 They also read ``odps.projects``, which Fuxi's own lint rules cannot import.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 

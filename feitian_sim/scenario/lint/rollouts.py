@@ -1,7 +1,5 @@
 """Checks that the releases in the ``dayu`` section name existing modules and that its commands are valid."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from pydantic import ValidationError

@@ -4,8 +4,6 @@ A check yields problems, and reads only sections without errors. A warning flags
 unintended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Warns of slow scenarios and suggests faster settings, from a count of their work. Nothing is simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -5,8 +5,6 @@ distribution that sometimes does is a warning. Replies are not limited by ``kuaf
 are not listed. Pangu splits writes of files and of blocks itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

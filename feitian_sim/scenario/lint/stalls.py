@@ -1,7 +1,5 @@
 """Checks of loads that would never do anything."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.number_format import pluralize

@@ -3,8 +3,6 @@
 Both checks walk all values of the scenario, so they cover new keys automatically.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Warnings for a cluster with zones whose software does not survive the loss of one."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

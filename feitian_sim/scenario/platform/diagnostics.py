@@ -1,7 +1,5 @@
 """The diagnostics of a run that belong to no subsystem: those of its sample, and of the recovery of its loads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import FactTables

@@ -7,8 +7,6 @@ deadline are done. A platform that does not recover is evaluated at that deadlin
 caught by the seeds that always run to their end, and by workloads that start after the deadline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.checking.checker import Checker

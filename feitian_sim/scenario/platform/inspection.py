@@ -5,8 +5,6 @@ Liveness invariants use them to find conditions that stay wrong for the whole ti
 change the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from feitian_sim.checking.config import CheckConfig

@@ -1,7 +1,5 @@
 """Warnings about loads that completed nothing or reached a limit, from the facts of a finished run."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Sets up the loads of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any

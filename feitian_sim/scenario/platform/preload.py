@@ -1,7 +1,5 @@
 """Preloading: computes the data that exists at the start of a run, before any subsystem is built."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.pangu.master.server import MASTER_ROLE

@@ -1,7 +1,5 @@
 """Enlarges the samples of a batched run that has fallen short."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Finds the requests of a load in the facts of a finished run, whatever has served them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

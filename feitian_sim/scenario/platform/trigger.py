@@ -1,7 +1,5 @@
 """Finds the crowds of a finished run, and the trigger from which the recovery of goodput is measured."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Any

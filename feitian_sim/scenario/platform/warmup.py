@@ -5,8 +5,6 @@ five values that minimises the standard error of the mean of the rest. The serie
 a thousand windows: operations of Pangu's clients and requests of other loads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -5,8 +5,6 @@ the subsystems (each after its dependencies), workloads, faults, operations. Che
 first fact.
 """
 
-from __future__ import annotations
-
 import gc
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Compares a user's class with its base class when it is loaded: names, signatures, and calls that lack a ``yield``."""
 
-from __future__ import annotations
-
 import ast
 import dis
 import inspect

@@ -1,7 +1,5 @@
 """Checks and loads the key ``components`` of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Finds the loads and faults that name a user's class, and replaces them by objects of those classes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from inspect import isgeneratorfunction

@@ -5,8 +5,6 @@ error can point to its line in the scenario. If a class generates a job, the job
 Those tasks may name classes in files that the scenario already names, and such classes are loaded during the run.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path

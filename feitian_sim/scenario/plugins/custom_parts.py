@@ -1,7 +1,5 @@
 """Finds, loads and checks the user-defined classes that replace built-in policies in a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

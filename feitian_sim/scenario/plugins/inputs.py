@@ -5,8 +5,6 @@ open files unseen, and a library may have read them before the run. So a plug-in
 nothing but modules that compute. This guards against mistakes, not against code that hides what it does.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 import sys

@@ -8,8 +8,6 @@ or later in the simulation, is reported as a ScenarioError with file, line and r
 :mod:`feitian_sim.trust`. :func:`reload_classes` executes that code again for each run.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import re

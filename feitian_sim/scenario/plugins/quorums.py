@@ -1,7 +1,5 @@
 """The user-defined quorum systems of a scenario's replicated logs, and the failures that they tolerate."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -3,8 +3,7 @@
 Only the kind of a result is checked, such as a number or a collection. Its range is for the caller to check.
 """
 
-from __future__ import annotations
-
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Generator, Iterable, Mapping
 from contextvars import ContextVar
 from functools import cache, wraps
@@ -63,7 +62,8 @@ def _guard(method: FunctionType, name: str, expected: _Expected) -> Callable[...
 @cache
 def _read_annotation(method: FunctionType) -> _Expected:
     # Without the parameters, whose types may be imported only for type checking.
-    result_only = SimpleNamespace(__annotations__={"return": method.__annotations__.get("return", Any)})
+    result = get_annotations(method, format=Format.FORWARDREF).get("return", Any)
+    result_only = SimpleNamespace(__annotations__={"return": result})
     try:
         hint = get_type_hints(result_only, unwrap(method).__globals__)["return"]
     except NameError:

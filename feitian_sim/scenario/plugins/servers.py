@@ -1,7 +1,5 @@
 """The roles and messages of users' servers. Loads start these, so they are known only once a run is built."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 

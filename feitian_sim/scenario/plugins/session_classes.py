@@ -5,8 +5,6 @@ object, inside :meth:`SessionClasses.activate`. Nothing is stored, and no name i
 a results folder cannot reach any object that the caller did not pass.
 """
 
-from __future__ import annotations
-
 import re
 import secrets  # noqa: TID251 - names a folder, and does not reach the simulation
 from collections.abc import Iterator

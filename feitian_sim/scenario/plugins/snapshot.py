@@ -1,7 +1,5 @@
 """Resets the state of users' classes that cannot be loaded again: those of a notebook, or of a layout that is kept."""
 
-from __future__ import annotations
-
 import copy
 import dis
 from collections.abc import Iterable, Iterator

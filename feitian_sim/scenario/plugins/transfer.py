@@ -4,8 +4,6 @@ The state is frozen as bytes, in which classes and functions are only numbers. E
 classes, so nothing that it changes can reach another run. The bytes never leave the process that wrote them.
 """
 
-from __future__ import annotations
-
 import pickle
 import sys
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Distinguishes the user's modules, classes and methods from those of the simulator and of installed libraries."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from inspect import unwrap

@@ -1,7 +1,5 @@
 """``explain KEY``: documents a scenario key or metric, using the text in the pydantic models."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace

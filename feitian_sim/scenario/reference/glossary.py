@@ -3,10 +3,9 @@
 One name can mean several things: ``pangu.repair`` is both a scenario section and a fact table.
 """
 
-from __future__ import annotations
-
 import json
 import re
+from annotationlib import Format, get_annotations
 from collections.abc import Mapping
 from dataclasses import fields, replace
 from functools import cache
@@ -207,7 +206,8 @@ def _explain_record(name: str, module: str) -> Explanation:
     what = getattr(import_module(module), name.partition(".")[2])
     kind = "a message or a part of one" if module.endswith("messages") else "a record"
     usage = f"a fault can wait for one that is sent as a request or one-way message: when: {{message: {name}}}"
-    inside = tuple((field.name, str(field.type)) for field in fields(what))
+    written = {key: text for base in what.__mro__ for key, text in get_annotations(base, format=Format.STRING).items()}
+    inside = tuple((field.name, written[field.name]) for field in fields(what))
     return Explanation(name, f"{kind}; {usage}", "", "", "", format_text(what.__doc__), inside)
 
 

@@ -3,8 +3,6 @@
 Fixed labels and terms are in ``terms.yaml``. The other labels are derived from what the systems declare.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

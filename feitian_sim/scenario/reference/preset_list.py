@@ -1,7 +1,5 @@
 """All presets that a scenario can name, for ``feitian list presets`` and ``feitian explain``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ Draft 7, which every editor understands. Editors do not know pydantic's discrimi
 constant of its ``kind``.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue

@@ -1,7 +1,5 @@
 """Searches the names and descriptions that ``explain`` knows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The name is relative to the extending file, or that of a preset: a fragment that
 The file is a layer over what it extends: see :mod:`feitian_sim.kernel.settings.merge`.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Named fragments of a scenario. The override ``variant=NAME`` or ``condition=NAME`` applies one."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Mapping, Sequence

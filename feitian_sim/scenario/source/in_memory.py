@@ -1,7 +1,5 @@
 """A scenario that is given as a Python dict and has no file."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Applies the rule of :mod:`feitian_sim.kernel.settings.merge` to a scenario, and tracks where each value is written."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, get_args

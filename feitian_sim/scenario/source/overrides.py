@@ -8,8 +8,6 @@ An override is one more layer (see :mod:`feitian_sim.kernel.settings.merge`): ``
 file. Only an override can reach into a list, or set one field of a mapping that is one value.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -6,8 +6,6 @@ data, plus the positions of the key and the value for every key path. YAML 1.2 d
 while aliases are expanded.
 """
 
-from __future__ import annotations
-
 import re
 import stat
 import warnings

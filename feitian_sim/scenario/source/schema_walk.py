@@ -4,8 +4,6 @@ Error messages and ``explain`` both need to know which models, and therefore whi
 path. The answer comes from the models' own annotations, so nothing is written down twice.
 """
 
-from __future__ import annotations
-
 import types
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each error's ``loc`` is followed through the data to the key or value that it is
 key, a wrong value at the value, a missing key at the mapping that should contain it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from math import isfinite

@@ -3,8 +3,6 @@
 Alias expansion is limited, because a small alias bomb can expand enormously and a cycle would expand forever.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

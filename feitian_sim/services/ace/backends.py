@@ -1,7 +1,5 @@
 """Connects pages to their backend services, and preloads the OSS objects that pages read."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 

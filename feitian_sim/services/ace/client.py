@@ -5,8 +5,6 @@ The exception is a page that writes and may already have been executed: it is re
 browser gives up if that router does not come back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Configuration of ACE: the section ``ace:`` of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Literal
 

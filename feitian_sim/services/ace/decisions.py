@@ -1,7 +1,5 @@
 """ACE's decisions in the summary of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -3,8 +3,6 @@
 Source: RFC 9110, section 15.
 """
 
-from __future__ import annotations
-
 OK = 200
 #: The page itself has failed.
 PAGE_FAILED = 500

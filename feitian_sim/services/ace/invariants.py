@@ -4,8 +4,6 @@ They are evaluated from what routers send, instances execute and browsers receiv
 the control server.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Lint checks of the ``ace`` section: backends, versions and pages that are referenced must exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Messages of ACE: between users, routers, instances of applications, and control servers."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 from feitian_sim.services.ace.errors import OK
 

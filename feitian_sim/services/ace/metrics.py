@@ -1,7 +1,5 @@
 """Metrics of web applications: errors and latency seen by users, instance counts, and releases."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

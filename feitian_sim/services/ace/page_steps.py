@@ -1,7 +1,5 @@
 """Executes page steps inside one application VM, using its OTS, OSS and RDS clients."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from feitian_sim.kernel import Steps

@@ -4,8 +4,6 @@ A request is for an *item* (a product, an article) and comes from a *user*; both
 random. The steps of a page use the item's row and object, or the user's row.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field

@@ -4,8 +4,6 @@ Users need ``read`` to see its pages, developers ``write`` to release a version.
 control servers are under ``ace://cell/.engine``.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

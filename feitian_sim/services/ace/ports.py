@@ -1,7 +1,5 @@
 """The ports of ACE's processes, and the roles by which faults find them."""
 
-from __future__ import annotations
-
 CONTROL_PORT = 8000
 ROUTER_PORT = 8010
 #: Port of an instance, as its security group knows it.

@@ -4,8 +4,6 @@ Each thread executes one request at a time; further requests wait under the admi
 instance accepts no new requests, and exits when it has answered those it had accepted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Applications that had no healthy instance at the end of a run, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND, Stalled, compute_stall_cutoff_s

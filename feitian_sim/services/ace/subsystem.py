@@ -1,7 +1,5 @@
 """The entry that registers ACE in the table of subsystems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

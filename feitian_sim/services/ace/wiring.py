@@ -1,7 +1,5 @@
 """Assembles ACE: control servers, routers, the guest program of application VMs, and browsers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """The answers of a master, kept in its record log for retried requests (:mod:`feitian_sim.runtime.retry_contract`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import fields

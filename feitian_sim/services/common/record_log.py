@@ -5,8 +5,6 @@ that the next decision sees it, and the callback ``then`` runs when the change i
 once another server has taken the log over, writes fail and this server stops.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The client policy of services whose operations consist of several requests, and requests to an elected master."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import replace
 from typing import Annotated, Any, NamedTuple

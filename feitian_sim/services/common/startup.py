@@ -1,7 +1,5 @@
 """Readiness of a service: callbacks wait until its startup has ended."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.kernel import MILLISECOND, SECOND, Simulation

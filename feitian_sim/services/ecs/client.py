@@ -5,8 +5,6 @@ They are SimPy generators: ``name = yield from client.run(flavour="g-large")``. 
 requests that change something carry an idempotency token. Each operation ends with an ``ecs.operation`` fact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from typing import Any, Literal
 

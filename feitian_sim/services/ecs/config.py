@@ -1,7 +1,5 @@
 """Configuration of ECS: the section ``ecs:`` of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any
 

@@ -1,7 +1,5 @@
 """ECS's decisions in the summary of a run: instances that had to leave their hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.measures.metric import Tables

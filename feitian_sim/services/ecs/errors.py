@@ -3,8 +3,6 @@
 Source of codes and texts: Alibaba Cloud, ECS, "API error center" (error-center.alibabacloud.com/status/product/Ecs).
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.service_error import ServiceError
 
 #: No host has room for the instance, or its flavour is too large for any host.

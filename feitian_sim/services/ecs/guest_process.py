@@ -1,7 +1,5 @@
 """A supervised server process inside a VM, which faults can hit without harming the VM or its host."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -5,8 +5,6 @@ the other, and computes in between. Every value is written once, so a read ident
 Now and then it rests, and then writes to a segment that it has not used: a superseded boot meets no fence until then.
 """
 
-from __future__ import annotations
-
 from itertools import cycle
 from typing import Any
 

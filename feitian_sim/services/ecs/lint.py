@@ -1,7 +1,5 @@
 """Lint checks of the section ``ecs``: enough machines for hosts, images fit on disks, instances fit on hosts."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Protocol, runtime_checkable

@@ -8,8 +8,6 @@ A rejection has one of two error codes: ``QUOTA`` (the user's quota is used up) 
 code does not say which quota or resource ran out, so the functions infer that from the scenario.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Metrics of ECS: rejected requests, outages of instances, host utilisation, and live migrations."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from typing import Any

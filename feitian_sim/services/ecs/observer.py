@@ -1,7 +1,5 @@
 """Direct observation of the ECS master and hosts by the simulator, for heartbeat elision and metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 import numpy as np

@@ -6,8 +6,6 @@ to that port of the group's instances. Every message to the port needs this perm
 the listening program requires; one capability must grant both.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

@@ -1,7 +1,5 @@
 """The ports of ECS's processes, and the roles by which faults find them."""
 
-from __future__ import annotations
-
 from functools import cache
 
 MASTER_PORT = 7800

@@ -5,8 +5,6 @@ stored on the VM's disks. All activity that the program starts belongs to the VM
 with the VM.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from typing import Any, Protocol
 

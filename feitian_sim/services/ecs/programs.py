@@ -1,7 +1,5 @@
 """Built-in guest programs for ECS VMs: one that does nothing, and one that generates a steady load."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

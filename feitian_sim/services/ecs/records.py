@@ -3,8 +3,6 @@
 An update replaces the record that has the same id.
 """
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from feitian_sim.kernel import record

@@ -1,7 +1,5 @@
 """Declaration of the subsystem ECS."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive

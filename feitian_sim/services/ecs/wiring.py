@@ -1,7 +1,5 @@
 """Wiring of ECS: masters on different racks, a host process on every machine, and Fuxi, which picks hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from functools import cached_property, partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Table catalogue of one ODPS project, as the SQL compiler sees it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from feitian_sim.services.odps.sql.catalogue import Column, ColumnStatistics, PartitionSpec, TableSchema, TableStatistics

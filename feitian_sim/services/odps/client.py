@@ -4,8 +4,6 @@ Use ``answer = yield from client.run("SELECT ...")`` in a SimPy process. It rais
 the real service (:mod:`.errors`). An idempotency token ensures that a resent statement runs only once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from functools import partial
 from typing import Any

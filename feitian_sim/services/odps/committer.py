@@ -4,8 +4,6 @@ The files of the committed attempts are in the query's folder by then (:mod:`fei
 Their footers are read for the number of rows, as with any columnar file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import Any
 from urllib.parse import unquote

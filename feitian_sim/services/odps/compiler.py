@@ -4,8 +4,6 @@ Compiled statements are cached by text, as long as the tables that they read are
 only; the simulated master spends the compile time on every statement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Configuration of ODPS: the section ``odps:`` of a scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import date  # noqa: TID251 (values of columns, not simulated time)

@@ -1,7 +1,5 @@
 """The CPU time and the memory of a task instance, from its bytes and the rows of its operators."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

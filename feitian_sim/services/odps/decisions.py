@@ -1,7 +1,5 @@
 """ODPS's decisions in the summary of a run: failed statements, and the plans of queries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.measures.metric import Tables, select_rows

@@ -3,8 +3,6 @@
 Source: Alibaba Cloud, MaxCompute, "Error code overview" and "SQL errors".
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.service_error import ServiceError
 
 #: The text is no statement of the dialect.

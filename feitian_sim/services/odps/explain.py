@@ -1,7 +1,5 @@
 """Describes a plan: its stages with their estimated sizes and times for EXPLAIN, and its choices for the summary."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """Facts about statements, queries and tables."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

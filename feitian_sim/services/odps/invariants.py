@@ -4,8 +4,6 @@ Answers are checked against an independent reference engine: DuckDB runs the who
 translated by sqlglot alone.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import math

@@ -1,7 +1,5 @@
 """Checks of the section ``odps``: quota groups of projects, and the projects, tables and SQL of loads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.config import FuxiConfig

@@ -4,8 +4,6 @@ This module only reports, and enforces no limit. The wait for a project's query 
 share of the response time of all workloads.
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.load_limits import Wait
 
 LOAD_LIMITS = (

@@ -4,8 +4,6 @@ It is started with the statement ``jar file.py:Class INPUT OUTPUT``, as a MapRed
 with ``jar``. The result replaces the rows of the output table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby
 from traceback import walk_tb

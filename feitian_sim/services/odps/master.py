@@ -3,8 +3,6 @@
 The elected master takes over the record log, reads it, resumes the unfinished queries, and serves requests.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Generator
 from dataclasses import dataclass

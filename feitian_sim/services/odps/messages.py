@@ -1,7 +1,5 @@
 """Messages of ODPS. Each docstring names sender and receiver."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 from feitian_sim.services.odps.records import ColumnSummary, Partition, Query, Table
 

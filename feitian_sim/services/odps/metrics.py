@@ -1,7 +1,5 @@
 """Metrics of ODPS: statement latency, failures, and waits for project quotas."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Chooses the number of instances of each stage, and completes the estimates that depend on it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The partitions of a table that is given by size, from the statistics of its partition columns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import date, timedelta  # noqa: TID251 (values of columns, not simulated time)
 

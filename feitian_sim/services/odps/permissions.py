@@ -1,7 +1,5 @@
 """Permissions of ODPS: what each message needs on its project, ``odps://cell/projects/<project>``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

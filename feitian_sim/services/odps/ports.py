@@ -1,7 +1,5 @@
 """Ports and roles of ODPS."""
 
-from __future__ import annotations
-
 MASTER_ROLE = "odps.master"
 MASTER_PORT = 8500
 FIRST_CLIENT_PORT = 46_000

@@ -4,8 +4,6 @@ A query is recorded before its client gets a reply and before its job is submitt
 resumes the unfinished queries: job submission is idempotent, and a job ends only after its result is committed here.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace

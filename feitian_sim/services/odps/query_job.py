@@ -1,7 +1,5 @@
 """Builds a query's Fuxi job: each stage becomes a task."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 

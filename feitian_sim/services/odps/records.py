@@ -1,7 +1,5 @@
 """Records of tables, partitions and queries, which the ODPS master stores in its log."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from feitian_sim.kernel import record

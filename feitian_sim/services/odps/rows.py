@@ -1,7 +1,5 @@
 """Rows of a table or of a query stage's output, as stored in Pangu files or on workers' local disks."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Sequence

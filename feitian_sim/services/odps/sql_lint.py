@@ -1,7 +1,5 @@
 """Compiles the SQL of a scenario before the run, against its tables and those that earlier statements create."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -4,8 +4,6 @@ If the tables have actual rows, an instance runs its stage's SQL over its input.
 time and output size come from the estimates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote

@@ -1,7 +1,5 @@
 """The master's handling of client statements: each runs as a Fuxi job or is answered directly."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

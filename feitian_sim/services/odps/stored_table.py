@@ -1,7 +1,5 @@
 """Stored table: a table with its partitions, as the master knows them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Declaration of the subsystem ODPS."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow

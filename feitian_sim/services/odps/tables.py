@@ -1,7 +1,5 @@
 """The initial tables of a scenario: from CSV or Parquet files, or from statistics alone."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise, product
 from math import inf, prod

@@ -4,8 +4,6 @@ Every change is logged before it is acknowledged. Files that no partition refere
 They are logged with the change, so that a new master finishes their deletion.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Wiring of ODPS: masters on different racks, the tables of the scenario, and clients."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping
 from functools import cache, partial
 from typing import Any

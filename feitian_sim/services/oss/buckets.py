@@ -1,7 +1,5 @@
 """Bucket requests: create, delete, list, and set versioning."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -12,8 +12,6 @@ Objects larger than the configured ``part`` size are transferred in parts, sever
 Each operation ends with an ``oss.operation`` fact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from dataclasses import replace
 from functools import partial

@@ -5,8 +5,6 @@ an object, and how much of a shared (multi-object) file is live. Every step is i
 at the same time. The server may only be slow, so its writes are fenced before the index is read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Precondition checks for conditional requests (RFC 9110, section 13). Pure."""
 
-from __future__ import annotations
-
 from feitian_sim.services.oss.errors import NOT_MODIFIED, PRECONDITION_FAILED, OssError
 from feitian_sim.services.oss.messages import Conditions
 from feitian_sim.services.oss.object_rows import Version

@@ -1,7 +1,5 @@
 """Configuration of OSS: the section ``oss:`` of a scenario."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, model_validator

@@ -4,8 +4,6 @@ Only one of the writes that have read the same row can succeed. If all others re
 n * n / 2 attempts. So after a conflict, a server's writes of that row take turns until none is left.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Generator
 from contextlib import suppress

@@ -7,8 +7,6 @@ In Pangu files, content is split into blocks. Each block is a record that lists 
 decoded from the records that a replica has sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from hashlib import blake2b
 from typing import Any

@@ -10,8 +10,6 @@ A write to the index that has timed out can still arrive. So its row is fenced b
 (:meth:`.Space.fence`): by the server when it closes a shared file, and otherwise by the collector.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any

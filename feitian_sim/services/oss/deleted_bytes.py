@@ -5,8 +5,6 @@ log entry before its first deletion in a file, and removes the entry once the ro
 between, the collector finds the entry and scans the file instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from typing import Any

@@ -3,8 +3,6 @@
 Source of the codes: Alibaba Cloud, Object Storage Service, "Error codes" (alibabacloud.com/help/doc-detail/32005.html).
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.service_error import ServiceError
 
 ACCESS_DENIED = "AccessDenied"

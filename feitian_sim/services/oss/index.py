@@ -16,8 +16,6 @@ Therefore a miss waits for the refresh, as do listings, copies and writes. One e
 still on its way when its bucket is deleted can be read through an expired copy until its write is rolled back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from dataclasses import replace
 from functools import partial

@@ -5,8 +5,6 @@ the index drops it). An upload has an entry until it is completed or aborted. Th
 entries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Storage invariants of OSS: live objects keep their files, and deleted objects leave nothing behind."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, ClassVar
 

@@ -1,7 +1,5 @@
 """Lint checks of object loads: valid bucket names, and disk space for the preloaded data."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ Names that contain the delimiter after the prefix are grouped into one *common p
 the folder's contents. The scan reads small batches where there are folders, and growing batches where there are none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from feitian_sim.services.oss.messages import ObjectInfo, ObjectsListed

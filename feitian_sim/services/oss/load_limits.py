@@ -1,7 +1,5 @@
 """What limits the requests to OSS, for the utilisation of a run."""
 
-from __future__ import annotations
-
 from feitian_sim.runtime.load_limits import RelatedKeys
 from feitian_sim.runtime.measured_run import MeasuredRun
 

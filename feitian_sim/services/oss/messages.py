@@ -1,7 +1,5 @@
 """Messages of OSS: requests of clients and their answers. Any request may be answered with :class:`Rejected`."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import record
 from feitian_sim.services.oss.content import Content, sum_content_bytes
 from feitian_sim.services.oss.object_rows import Versioning

@@ -3,8 +3,6 @@
 Set-up (requests about buckets, initial objects) and the requests of other services are not counted.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

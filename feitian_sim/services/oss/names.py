@@ -7,8 +7,6 @@ split into two columns, which preserves the sort order.
 Source of the rules: Alibaba Cloud, Object Storage Service, "Terms" (alibabacloud.com/help/doc-detail/31827.html).
 """
 
-from __future__ import annotations
-
 import re
 
 from feitian_sim.services.oss.errors import INVALID_BUCKET_NAME, INVALID_OBJECT_NAME, OssError

@@ -9,8 +9,6 @@ deletion adds a *delete marker*. While versioning is suspended, a write replaces
 others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Literal

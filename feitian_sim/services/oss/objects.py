@@ -8,8 +8,6 @@ the bytes. If they were deleted or moved meanwhile, it retries.
 has started is not cut short, since that would leave its outcome for the collector to find out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable
 from dataclasses import replace
 from functools import partial

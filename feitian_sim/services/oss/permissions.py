@@ -4,8 +4,6 @@ A bucket is the resource ``oss://cell/<bucket>/``, and an object is that prefix 
 ``oss://cell/photos/**`` covers all objects of a bucket, and ``oss://cell/photos/2024/**`` covers a folder.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

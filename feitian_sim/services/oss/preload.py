@@ -6,8 +6,6 @@ computed on demand from 32 bytes of memory per object. Reads, overwrites, deleti
 the same paths, and cost the same, as for written objects.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ It is stateless: all state is in the tables of OTS and in files of Pangu. So any
 may be any number of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Protocol
 

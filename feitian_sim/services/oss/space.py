@@ -5,8 +5,6 @@ A file that holds one object is deleted with that object. For a file shared by s
 other files and the file is deleted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Space usage as measured by the simulator: the bytes in OSS files, and the bytes of live objects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from feitian_sim.kernel import Simulation

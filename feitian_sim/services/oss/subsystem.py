@@ -1,7 +1,5 @@
 """The entry that registers OSS in the table of subsystems."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 from feitian_sim.runtime.summary import show_time_without_success

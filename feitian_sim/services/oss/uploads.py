@@ -9,8 +9,6 @@ The mark names every request that has started to complete the upload. They are f
 that a slow one cannot write an object whose parts are gone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any

@@ -1,7 +1,5 @@
 """Wiring of OSS: places its servers in different racks, and creates clients that find them in Nuwa."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Generator
 from typing import Any

@@ -4,8 +4,6 @@ A table that is being deleted is marked. When its rows are gone, only its number
 same name gets a different number.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import get_args
 

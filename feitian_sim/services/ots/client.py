@@ -12,8 +12,6 @@ which the rows of a deleted table are removed. While the catalogue does not answ
 schema. It may then still use a deleted table, whose rows never appear in a new table of the same name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from copy import copy
 from typing import Any

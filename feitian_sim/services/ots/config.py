@@ -1,7 +1,5 @@
 """Configuration of OTS: the section ``ots:`` of a scenario."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Annotated

@@ -3,8 +3,6 @@
 Source of codes and texts: Alibaba Cloud, Tablestore, "Error codes" (alibabacloud.com/help/doc-detail/27300.htm).
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.service_error import ServiceError
 
 PARAMETER_INVALID = "OTSParameterInvalid"

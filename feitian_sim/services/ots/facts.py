@@ -1,7 +1,5 @@
 """Facts about tables and the requests to them."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

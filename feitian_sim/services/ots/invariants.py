@@ -1,7 +1,5 @@
 """Invariants of OTS: rows are linearizable, and are served again after faults."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, ClassVar
 

@@ -9,8 +9,6 @@ which table a request touches.
 The *catalogue*, the system table that has a row for each table, has the empty name. So it sorts before all others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Lint rules for the ``ots`` section: worker capacity, files for initial records, and load settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import zip_longest
 from typing import Any

@@ -7,8 +7,6 @@ A client groups rows by partition before sending. If a partition has been split 
 another one. The partition then serves the rows that it has and lists the others, which the client requests again.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.service.messages import Answered

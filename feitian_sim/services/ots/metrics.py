@@ -1,7 +1,5 @@
 """Metrics of OTS: client errors and storage metrics. Operation latency is measured by the loads."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.fuxi.service.metrics import list_partition_periods

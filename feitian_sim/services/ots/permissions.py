@@ -5,8 +5,6 @@ a table needs ``read``, and creating or deleting it needs ``write``. Listing all
 ``ots://cell/<instance>/``. Requests that span several tables are also checked against the instance.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 

@@ -8,8 +8,6 @@ Source: CoreWorkload and Utils of YCSB 0.17 (Cooper and others, "Benchmarking cl
 2010).
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from functools import lru_cache
 

@@ -4,8 +4,6 @@ Every operation ends with one call of ``done(result)``; on failure the result is
 only callbacks, for speed, because loads issue many operations.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A cell is an integer, a string, bytes, or a :class:`Blob`, a small placeholder for a large value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.kernel import record

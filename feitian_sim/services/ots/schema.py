@@ -4,8 +4,6 @@ Source of the limits: Alibaba Cloud, Tablestore, "General limits" (alibabacloud.
 "BatchWriteRow" (alibabacloud.com/help/doc-detail/27311.html).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Configuration of OTS partition storage and per-request CPU costs."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import Field

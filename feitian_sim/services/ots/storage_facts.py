@@ -1,7 +1,5 @@
 """Facts about the storage of OTS's partitions."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

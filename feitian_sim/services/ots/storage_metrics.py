@@ -1,7 +1,5 @@
 """Metrics of the storage of OTS's partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 

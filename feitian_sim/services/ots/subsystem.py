@@ -1,7 +1,5 @@
 """Declaration of the subsystem OTS."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

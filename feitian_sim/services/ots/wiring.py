@@ -1,7 +1,5 @@
 """Wiring of OTS: at startup it is submitted as a Fuxi service, then its tables are created."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import chain, pairwise

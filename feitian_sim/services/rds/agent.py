@@ -4,8 +4,6 @@ Before the agent is upgraded, the members on its host stop, and a primary hands 
 with the new agent's version. The agent exports their replication lag and missing standbys to monitoring.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.runtime.drain_commands import StaleDrainFilter

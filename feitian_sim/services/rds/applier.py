@@ -4,8 +4,6 @@ Two transactions that write the same row are processed sequentially, as in MySQL
 ``replica_preserve_commit_order``. Readers therefore never see a later transaction without the earlier ones.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 from typing import Any

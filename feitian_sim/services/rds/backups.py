@@ -8,8 +8,6 @@ after its end can be restored. The object names describe their contents::
     orders/log/<first record>-<last record>-<complete until>
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """A database server's entry in service discovery, which is safe while two boots of its VM run."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.discovery import Registration, format_service_directory

@@ -1,7 +1,5 @@
 """Measures how a standby or read replica catches up with its primary, and describes it for the summary."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import Simulation

@@ -13,8 +13,6 @@ function must have no other side effects. Its changes are made exactly once: if 
 queries the commit status before it retries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from contextlib import suppress
 from functools import partial

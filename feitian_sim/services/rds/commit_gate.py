@@ -3,8 +3,6 @@
 The record must be on the primary's own disk and, unless the primary runs unreplicated, on the standby.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Configuration of RDS: the section ``rds:`` of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any, Literal
 

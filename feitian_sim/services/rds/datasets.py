@@ -1,7 +1,5 @@
 """Datasets: tables with initial rows."""
 
-from __future__ import annotations
-
 from feitian_sim.services.rds.config import BankDataset, DatabaseConfig, RecordsDataset, TpccDataset
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Key, Row
 from feitian_sim.services.rds.engine.tables import Layout, Table

@@ -4,8 +4,6 @@ Sources: MySQL 8.0 error message reference (numbers and symbols of the server); 
 reference of RestoreTable and CloneDBInstance (names with dots).
 """
 
-from __future__ import annotations
-
 from feitian_sim.runtime.service_error import ServiceError
 
 #: ER_CON_COUNT_ERROR: the server is overloaded, or the client's circuit breaker is open. Nothing was done.

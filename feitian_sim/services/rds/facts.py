@@ -1,7 +1,5 @@
 """Facts about databases."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 #: The ``op`` of a read from a replica, which counts as a read-only transaction.

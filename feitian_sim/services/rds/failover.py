@@ -4,8 +4,6 @@ Nuwa stores the *in-sync set*: the servers that have every committed transaction
 commits, so that is rejected unless the database allows data loss. :mod:`.member` executes the decision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from enum import Enum, auto
 

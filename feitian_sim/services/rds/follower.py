@@ -6,8 +6,6 @@ records, all pages are copied. A copied page may be newer than the others, so th
 after it has applied all records up to the newest copied page.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Generator, Sequence
 from heapq import heappop, heappush

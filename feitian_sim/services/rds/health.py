@@ -4,8 +4,6 @@ Each condition names the ``problem`` that its subject has unless it ``is_met``. 
 names ``machines``, and all of them are healthy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND

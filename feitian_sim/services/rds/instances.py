@@ -1,7 +1,5 @@
 """The ECS instances (VMs) that each database needs, and how they are provisioned."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

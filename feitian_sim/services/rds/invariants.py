@@ -1,7 +1,5 @@
 """Invariants of RDS: durability of commits, a single primary, and consistent reads in the bank load."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, cast
 

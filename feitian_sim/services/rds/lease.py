@@ -4,8 +4,6 @@ The lease is won in a leader election, and carries a fencing token. A server out
 must not become primary. The set is updated by compare-and-swap on its version, so a deposed primary cannot change it.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 

@@ -1,7 +1,5 @@
 """Lint rules for the ``rds`` section: database VMs fit, backups have OSS, and loads have their tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.number_format import pluralize

@@ -1,7 +1,5 @@
 """What limits the transactions of RDS, for the utilisation of a run."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.runtime.load_limits import RelatedKeys, Wait

@@ -1,7 +1,5 @@
 """Local disks: a member's data on a disk of its own host, with no network in the way and no other replica."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Generator, Mapping, Sequence
 from functools import partial

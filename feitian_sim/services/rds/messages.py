@@ -1,7 +1,5 @@
 """RDS messages: between clients and database servers, and between the servers of one database."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kernel import record

@@ -1,7 +1,5 @@
 """Metrics of databases: throughput, latency, pauses, the phases of failover, replica lag, and lost commits."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """When databases cannot commit for want of a primary or a standby: one source for their metrics and their periods."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

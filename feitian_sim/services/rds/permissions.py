@@ -4,8 +4,6 @@ Client messages are checked against ``rds://cell/<database>``, and messages betw
 ``rds://cell/<database>/.redo``.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.kuafu import Need

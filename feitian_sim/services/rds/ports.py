@@ -1,7 +1,5 @@
 """Port of the RDS agents, and the roles that faults can target."""
 
-from __future__ import annotations
-
 from functools import cache
 
 AGENT_PORT = 7900

@@ -9,8 +9,6 @@ backlog from the time of its subscription, new commits wait for it again. When i
 acknowledged until then, it joins the in-sync set.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any

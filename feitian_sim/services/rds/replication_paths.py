@@ -1,7 +1,5 @@
 """Ground truth about the network path between each primary and its standby. It is for measurement only."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.services.rds.facts import PrimaryLocated, ReplicationPathChanged, StandbyLocated
 

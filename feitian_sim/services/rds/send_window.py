@@ -4,8 +4,6 @@ The queues of simulated links have no limit, and no loss slows a sender. With a 
 seconds before a slow link, and the heartbeats of the follower's host would time out behind it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from feitian_sim.kernel import MILLISECOND

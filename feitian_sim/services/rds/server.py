@@ -1,7 +1,5 @@
 """Guest program that runs a database server in each RDS VM."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial

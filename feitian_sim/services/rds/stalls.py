@@ -1,7 +1,5 @@
 """Finds the databases that never became available during a simulation run, and the reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND, Stalled, compute_stall_cutoff_s

@@ -1,7 +1,5 @@
 """Statements of a transaction. Each names a table and a primary key, or a range of keys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from feitian_sim.kernel import record

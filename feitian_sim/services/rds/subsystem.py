@@ -1,7 +1,5 @@
 """Declaration of the RDS subsystem."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ Source: TPC Benchmark C, revision 5.11: sizes of rows in clause 1.2.1, numbers o
 transaction reads are left out; their bytes count in the size of a row. Each order has 10 lines, the mean of the standard.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

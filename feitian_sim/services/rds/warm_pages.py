@@ -3,8 +3,6 @@
 A member holds only pages that it has used. A standby answers no query, so it has used only those that the loads change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from copy import deepcopy
 from typing import Protocol

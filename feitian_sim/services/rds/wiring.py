@@ -1,7 +1,5 @@
 """Wiring of RDS: the VMs that each database needs, their guest program, and clients."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -4,8 +4,6 @@ A ``metric`` query records the time of the newest sample that has a value, in na
 there is none. An ``alarms`` query records the number of firing alarms.
 """
 
-from __future__ import annotations
-
 from math import isnan
 
 from feitian_sim.runtime.leader_finder import LeaderFinder

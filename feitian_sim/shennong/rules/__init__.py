@@ -1,7 +1,5 @@
 """Alarm rules: the registry of rule kinds, and their configuration in a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Annotated, Any, Union

@@ -1,7 +1,5 @@
 """The rule ``absence``: the time without a sample."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

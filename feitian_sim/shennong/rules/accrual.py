@@ -5,8 +5,6 @@ the current gap), assuming normally distributed intervals. phi reaches 1 at 1.28
 3.09, and 8 at 5.61.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from typing import Annotated, Literal

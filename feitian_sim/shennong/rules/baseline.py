@@ -5,8 +5,6 @@ Benchmark (Lavin and Ahmad, ICMLA 2015). That detector's alarm threshold, a prob
 corresponds to 7.130438 standard deviations.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Common base of the rules ``baseline`` and ``peers``: they compare values, and ignore noise."""
 
-from __future__ import annotations
-
 from pydantic import Field, model_validator
 
 from feitian_sim.shennong.rules.rule import Rule, infer_unit, parse_signed_quantity

@@ -7,8 +7,6 @@ to outliers, fitting a polynomial by iteratively reweighted least squares (Schlo
 logarithms of the values, which must be positive.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

@@ -4,8 +4,6 @@ The first ``window`` samples have equal weight. After that, each new sample has 
 decay by the same fraction (Finch, "Incremental calculation of weighted mean and variance", 2009, sec. 9).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.shennong.rules.rule import Floats, pad_rows

@@ -1,7 +1,5 @@
 """Peer groups: comparable machines, disks or same-role processes, split by machine type."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The rule ``peers``: compares a machine's, disk's or process's value with its peers' current values."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

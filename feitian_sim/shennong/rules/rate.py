@@ -1,7 +1,5 @@
 """The rule ``rate``: the change of the value per second."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The rule ``ratio``: one metric divided by another."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

@@ -6,8 +6,6 @@ these options: a limit, how long it must be exceeded, hysteresis, grouping and i
 (:mod:`feitian_sim.shennong.alarms`). Rules do no I/O, and score all subjects at once, as arrays.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from dataclasses import dataclass
 from typing import Annotated, Literal, Protocol

@@ -1,7 +1,5 @@
 """The rule ``threshold``: compares a metric's value directly with a limit."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen, infer_unit

@@ -1,7 +1,5 @@
 """Aggregation of samples over time in the monitor: of one period, and of a sliding window. NaN is a missing sample."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import reduce

@@ -1,7 +1,5 @@
 """Configuration of ``flows`` and ``requests``: loads on the hardware alone."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated, Literal
 

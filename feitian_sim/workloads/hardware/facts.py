@@ -1,7 +1,5 @@
 """Facts of the loads on the hardware alone."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -3,8 +3,6 @@
 Machines are numbered rack by rack: those of the first rack come first.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
 from pathlib import Path

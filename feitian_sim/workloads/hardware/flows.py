@@ -1,7 +1,5 @@
 """``flows`` load: replays a trace of flows over the network alone, without disks and without messages."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Flow, Machine
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.workloads.completion import Completion

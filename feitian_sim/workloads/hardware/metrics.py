@@ -1,7 +1,5 @@
 """Metrics of the ``requests`` load."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables
 
 _REQUEST = "hardware.request"

@@ -4,8 +4,6 @@ With Poisson arrivals and exponential service this is M/M/c, whose mean waiting 
 validation scenario compares the two.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.facts import MachineCrashed
 from feitian_sim.kernel import Unfinished
 from feitian_sim.workloads.arrival import Arrivals

@@ -1,7 +1,5 @@
 """Configuration of ``invalid-requests``."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field

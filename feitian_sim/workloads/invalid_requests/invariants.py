@@ -1,7 +1,5 @@
 """Invariants of all tenant services: invalid requests are rejected, and processes can be drained for maintenance."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Protocol
 
 from feitian_sim.checking.config import CheckConfig

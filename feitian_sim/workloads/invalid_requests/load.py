@@ -1,7 +1,5 @@
 """Load that sends a test tenant's invalid requests, and emits their results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any
 

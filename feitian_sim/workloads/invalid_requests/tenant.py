@@ -1,7 +1,5 @@
 """Tenant interface, through which a service defines its test fixture and its invalid requests."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ To detect lost writes, the load records the newest acknowledged version of each 
 the end of the run it checks them against the servers' state.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.kernel import Simulation, noop

@@ -1,7 +1,5 @@
 """Configuration of ``nuwa`` and ``nuwa-history``: clients of the coordination service that read and write small files."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field, model_validator

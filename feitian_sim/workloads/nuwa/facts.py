@@ -1,7 +1,5 @@
 """Facts of Nuwa's loads."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -7,8 +7,6 @@ deleted with its session. ``take`` deletes a shared ephemeral file, and creates 
 the reference model of the tree checks their answers.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any, cast
 

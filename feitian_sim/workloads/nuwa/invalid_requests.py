@@ -1,7 +1,5 @@
 """Invalid requests to Nuwa. The fixture is a directory with one file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Configuration of ``lock``: clients that compete for locks of Nuwa and use the resources protected by them."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field

@@ -4,8 +4,6 @@ The protected resource is a separate process, called over the network, which rej
 has seen. A client that has unknowingly lost its lock therefore does no harm, and its attempt is recorded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

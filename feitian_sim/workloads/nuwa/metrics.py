@@ -1,7 +1,5 @@
 """Metrics of the loads on Nuwa's files and locks."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, lasted, total
 
 _HELD = "nuwa.lock_held"

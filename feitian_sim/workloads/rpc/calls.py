@@ -6,8 +6,6 @@ load only counts the connections that the same random choices would open. A test
 simulation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

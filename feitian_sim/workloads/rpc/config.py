@@ -1,7 +1,5 @@
 """Configuration of ``rpc``: processes that call each other, to measure connections, credits and load balancing."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, model_validator

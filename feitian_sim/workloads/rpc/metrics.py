@@ -1,7 +1,5 @@
 """Metrics of the ``rpc`` load."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, largest

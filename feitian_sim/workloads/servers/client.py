@@ -1,7 +1,5 @@
 """``Client``: a process of a user's load that calls the user's servers."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable
 from functools import partial

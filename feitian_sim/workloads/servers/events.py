@@ -1,7 +1,5 @@
 """The SimPy environment of a user's process, and the events that its operations return."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable
 from inspect import isgenerator

@@ -1,7 +1,5 @@
 """Runs a user's ``Server`` on a ``ServerProcess``: an object for each incarnation, a process for each message."""
 
-from __future__ import annotations
-
 import re
 from annotationlib import Format
 from collections.abc import Mapping

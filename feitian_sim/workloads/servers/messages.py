@@ -1,7 +1,5 @@
 """The messages of users' servers: their handlers, their validation, and which address serves which class."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import dataclass, field, is_dataclass

@@ -1,7 +1,5 @@
 """``Server``: the base class of a user's server."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any, NamedTuple
 

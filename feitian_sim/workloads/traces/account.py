@@ -1,7 +1,5 @@
 """Accounting for traces: every row, and the work in it, is counted as kept, or as dropped for a named reason."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal

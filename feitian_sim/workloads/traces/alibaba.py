@@ -9,8 +9,6 @@ tasks, whose times mean nothing; ends before starts; names cut at 50 characters 
 do not give the order of tasks: two thirds of the children started before their parents' end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 The trace bins lifetimes into five minutes, or an hour for long ones. The reader uses the middle of the bin.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

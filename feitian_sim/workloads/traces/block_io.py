@@ -1,7 +1,5 @@
 """Readers of block I/O traces, in which each row is a read or a write of a device."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial

@@ -4,8 +4,6 @@ Stages run one after the other, and the works of a stage together, each with its
 settings in the ``config`` of its work and stage. Source: the classes Stage, Work and Operation of COSBench.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path

@@ -7,8 +7,6 @@ The trace truncates names at 50 characters. Such a name has lost parents, and it
 (``..._90_100_1``). That number is ignored, because it would give some jobs circular dependencies.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

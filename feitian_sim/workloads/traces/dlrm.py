@@ -3,8 +3,6 @@
 Instances that existed when the trace started arrive at its time 0. NIC and disk requests are ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reader of traces that are JSON documents; errors name file, line and column."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ Rows of one job are adjacent in every published file, so only one job at a time 
 again later, its first part is no longer in memory: the later rows are dropped and counted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from hashlib import blake2b

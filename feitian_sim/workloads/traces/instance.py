@@ -1,7 +1,5 @@
 """Common representation of VM, container and pod requests, for all trace formats. Pure data."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, record
 
 

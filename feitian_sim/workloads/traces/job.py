@@ -1,7 +1,5 @@
 """Common form of trace jobs, which all trace formats are converted to. Pure data."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, record
 
 #: Shares of a machine's memory are counted in millionths: published ones have up to nine digits, two of them real.

@@ -4,8 +4,6 @@ Read as a job, a pod is one task instance, which holds its CPUs, memory and GPUs
 VM request, a pod exists from its creation, even if it was never scheduled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 Memory is in MiB from version 6_2 of the schema on, and in KiB before. Only the values tell these versions apart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from statistics import median

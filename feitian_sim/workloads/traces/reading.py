@@ -1,7 +1,5 @@
 """Reads jobs, VM requests or block I/O from a trace, and applies the time window, the sample and the limit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

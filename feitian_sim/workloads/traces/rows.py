@@ -1,7 +1,5 @@
 """Reader of text traces, plain or gzipped, row by row with line numbers; errors name file and line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path

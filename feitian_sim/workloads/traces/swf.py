@@ -9,8 +9,6 @@ for each part (status 2, 3 or 4), of which only the first needs a submit time. I
 which then is the one that counts.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -6,8 +6,6 @@ bytes. Each mapper reads a split of 64 MiB, and each reducer takes a gigabyte of
 shuffles nothing has only mappers, which write the output.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -5,8 +5,6 @@ stage's mean measured time. Decima's slower first wave on each executor is left 
 worker start-up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ A task of the workflow has one instance, which takes ``runtimeInSeconds`` (0 whe
 that no task writes are external input; the others come from the tasks that write them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

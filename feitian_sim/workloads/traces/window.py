@@ -1,7 +1,5 @@
 """Configuration of the part of a trace that a load replays."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, StrictModel

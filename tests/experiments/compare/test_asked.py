@@ -1,7 +1,5 @@
 """A comparison shows what the user asked, and compares variants only within a condition."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

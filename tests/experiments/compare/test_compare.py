@@ -1,7 +1,5 @@
 """Comparisons: paired differences, their intervals, and what the command makes of them."""
 
-from __future__ import annotations
-
 import csv
 import json
 import math

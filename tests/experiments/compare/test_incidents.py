@@ -1,7 +1,5 @@
 """Standard incidents, named variants and conditions, and the labels of points."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Plain questions on a listed cluster: one design, a lost zone, a disk by its name, and retiring any host."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Means count the runs in which nothing happened, repeated runs count as one, and units survive a comparison."""
 
-from __future__ import annotations
-
 import io
 import random
 import re

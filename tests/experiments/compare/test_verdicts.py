@@ -1,7 +1,5 @@
 """A comparison shows every expectation, marks what may be chance, and chooses only by the user's requirements."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence

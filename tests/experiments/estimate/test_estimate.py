@@ -1,7 +1,5 @@
 """The estimate extrapolates a pilot run and adds the repairs that it did not reach."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

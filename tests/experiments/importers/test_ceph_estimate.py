@@ -1,7 +1,5 @@
 """The import of a Ceph cluster whose groups are too many to hash."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The nesting of a text tree of Ceph."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Stretch mode, flags and unread fields of a Ceph dump, in the import and in the assessment of its scenario."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from itertools import combinations

@@ -1,7 +1,5 @@
 """An import of Ceph describes the version of its dump, and has that version's default ``min_size``."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

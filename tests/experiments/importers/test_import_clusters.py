@@ -1,7 +1,5 @@
 """``feitian import`` for Ceph, HDFS and Kubernetes, on small hand-written dumps and on real ones."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

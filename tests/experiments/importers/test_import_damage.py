@@ -1,7 +1,5 @@
 """Only what the chosen pool needs can refuse an import, and the dump of a bad day has the right fill."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

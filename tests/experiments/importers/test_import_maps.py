@@ -1,7 +1,5 @@
 """A Ceph import keeps the real map and the healed bytes, and its variants place these bytes afresh."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A dump that was taken during a repair, drain or refill gives the amount of data, or a stated lower bound."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from pathlib import Path

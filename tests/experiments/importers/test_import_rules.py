@@ -1,7 +1,5 @@
 """The rule of a dump without pools, clusters with too few hosts, and listed fills. All values are worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from pathlib import Path

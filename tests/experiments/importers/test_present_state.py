@@ -1,7 +1,5 @@
 """The screen of ``feitian import`` opens with what is true of the cluster when its dump is taken."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """An import claims nothing about racks that it does not know, and compares a purchase under today's balancer."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

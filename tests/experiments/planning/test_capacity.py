@@ -1,7 +1,5 @@
 """The capacity and the cost of each column, which depend neither on the other columns' order nor on a reserve."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from random import Random

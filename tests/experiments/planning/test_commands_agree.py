@@ -1,7 +1,5 @@
 """Every command that assesses a design gives the same numbers."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

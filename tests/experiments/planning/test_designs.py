@@ -1,7 +1,5 @@
 """``feitian assess``: the rows of a design, the choice by requirements, and the study."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Capacity and price do not depend on the size of the dataset, and figures that do are marked."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.planning.risk.figures import YEAR_S, compute_loss_figures

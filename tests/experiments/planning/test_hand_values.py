@@ -1,7 +1,5 @@
 """Every row of the table of designs against a value that is worked out by hand, on :mod:`tests.support.hand_cluster`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from typing import NamedTuple

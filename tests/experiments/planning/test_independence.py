@@ -1,7 +1,5 @@
 """No value of a design, and no verdict on it, depends on the other candidates of its table."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, NamedTuple

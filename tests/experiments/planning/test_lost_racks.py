@@ -1,7 +1,5 @@
 """The annual probability of loss counts lost racks, in ``feitian assess`` and in ``feitian durability``."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

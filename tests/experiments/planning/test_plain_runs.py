@@ -1,7 +1,5 @@
 """The table of designs agrees with runs that take none of its shortcuts."""
 
-from __future__ import annotations
-
 import json
 import statistics
 from operator import attrgetter

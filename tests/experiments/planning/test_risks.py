@@ -1,7 +1,5 @@
 """The yearly and the outage rows against closed forms, and the cases that got a wrong risk."""
 
-from __future__ import annotations
-
 import json
 import math
 from dataclasses import replace

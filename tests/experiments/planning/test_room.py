@@ -1,7 +1,5 @@
 """Survival, unit losses and usable capacity, against values that are worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What ``feitian assess --quick`` prints, against values worked out by hand."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """What a table of designs says about the setup, the most utilised resource and the clients."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What an assessment does not simulate, against the simulation of all of it."""
 
-from __future__ import annotations
-
 import json
 import math
 from dataclasses import replace

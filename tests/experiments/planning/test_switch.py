@@ -1,7 +1,5 @@
 """The data that a switch between two designs writes, against values by hand and brute force."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``feitian doctor --compile`` leaves out no loop, and does nothing twice."""
 
-from __future__ import annotations
-
 import ast
 import os
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The first event that differs between two runs: from stored lines, from a repetition, and what is rejected."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from functools import wraps

@@ -1,7 +1,5 @@
 """`verify` finds any change to a study, also with updated hashes, unless the documentation lists it."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """``feitian why`` leads from what a user sees back to the fault, and says clearly what it cannot find."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

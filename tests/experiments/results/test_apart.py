@@ -1,7 +1,5 @@
 """Results of different inputs never share a place, and what was opened stays what it was."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Facts are flushed during a run: results do not depend on when, a killed run leaves tables, and memory is bounded."""
 
-from __future__ import annotations
-
 import errno
 import subprocess
 import sys

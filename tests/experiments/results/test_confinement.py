@@ -1,7 +1,5 @@
 """Path confinement, and the guards that keep all writes and all DuckDB connections behind their one function."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re

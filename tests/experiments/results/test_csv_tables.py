@@ -1,7 +1,5 @@
 """The CSV tables of results: text stays text, numbers keep every digit, and no cell starts a formula."""
 
-from __future__ import annotations
-
 import csv
 import math
 from io import StringIO

@@ -1,7 +1,5 @@
 """Ctrl-C and SIGTERM end a run at once, except while something is moved into place."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 

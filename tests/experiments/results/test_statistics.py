@@ -1,7 +1,5 @@
 """Means and intervals over runs."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """A results folder is whole or it is not there."""
 
-from __future__ import annotations
-
 import errno
 import json
 import multiprocessing

@@ -1,7 +1,5 @@
 """The stored scenario is the run: a results folder repeats from its resolved file, and names one input only."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

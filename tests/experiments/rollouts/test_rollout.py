@@ -1,7 +1,5 @@
 """Rollouts that an operator steers: each answer repeats the run, which then continues to the next gate."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Progress reports where an experiment stands."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.runs.progress import Progress, ProgressReporter

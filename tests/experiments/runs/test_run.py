@@ -1,7 +1,5 @@
 """One scenario, its runs, its results folder."""
 
-from __future__ import annotations
-
 import csv
 import errno
 import json

@@ -1,7 +1,5 @@
 """Every process that is started runs the code that its parent runs, whatever lies in the current directory."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

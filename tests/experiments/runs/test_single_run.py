@@ -1,7 +1,5 @@
 """Successive runs in one process."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

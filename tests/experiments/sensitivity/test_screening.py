@@ -1,7 +1,5 @@
 """The search and its sentences, on formulas in place of simulations."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from random import Random

@@ -1,7 +1,5 @@
 """``feitian sensitivity`` on scenarios whose effects are known exactly."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

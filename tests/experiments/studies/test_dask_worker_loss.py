@@ -1,7 +1,5 @@
 """A sweep on a Dask cluster that loses a busy worker gives the digests of an undisturbed local run."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

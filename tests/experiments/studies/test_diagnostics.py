@@ -1,7 +1,5 @@
 """What any run behind an answer has to report reaches the reader, once, with the number of runs that have it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

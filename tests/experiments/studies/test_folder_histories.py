@@ -1,7 +1,5 @@
 """Whatever a user does with results folders, no file of theirs is lost, and every result equals a fresh run's."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from contextlib import suppress

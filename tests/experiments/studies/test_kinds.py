@@ -1,7 +1,5 @@
 """What the runner guarantees, for every entry of the table of kinds and with non-default parameters."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

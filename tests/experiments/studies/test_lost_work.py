@@ -1,7 +1,5 @@
 """Reported ways in which version 0.1.0 lost finished work, or passed a changed result."""
 
-from __future__ import annotations
-
 import errno
 import json
 import shutil

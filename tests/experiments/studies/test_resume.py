@@ -1,7 +1,5 @@
 """Sweeps that are killed: what is finished stays, and what comes of it in the end is what an undisturbed one leaves."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

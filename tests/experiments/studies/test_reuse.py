@@ -1,7 +1,5 @@
 """A repeated study is never stale, and deletes only its own files."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Simulations in the threads of one process give the results that they give alone."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The value ``today`` of an axis leaves its key as the scenario has it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

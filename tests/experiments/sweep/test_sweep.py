@@ -1,7 +1,5 @@
 """Sweeps: every combination, in one process or several, with the same results."""
 
-from __future__ import annotations
-
 import csv
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Alarms on recorded series, counted by hand."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

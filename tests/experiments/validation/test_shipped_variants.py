@@ -1,7 +1,5 @@
 """Most validations run only for a release. A change that makes one of their variants invalid must not wait for that."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

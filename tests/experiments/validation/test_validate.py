@@ -1,7 +1,5 @@
 """Validation: simulated beside published."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

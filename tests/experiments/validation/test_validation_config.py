@@ -1,7 +1,5 @@
 """The validation section says what a number is held against, and how closely."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

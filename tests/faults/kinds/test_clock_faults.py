@@ -1,7 +1,5 @@
 """Clocks that are wrong, and what may depend on it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What is held on its way, links that flap, connections that are reset or half open, machines that see only some."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

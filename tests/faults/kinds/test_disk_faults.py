@@ -1,7 +1,5 @@
 """Faults of disks that work, in a running simulation: what they do to journals, to space, to IO."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Failures of years: lifetimes by age, downtimes, bursts, and machines that do not come back."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """Faults of the link between two members of a group, and of a leader's disk, on the whole platform."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

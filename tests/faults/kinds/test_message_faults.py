@@ -1,7 +1,5 @@
 """Single messages lost, late, doubled, overtaken, damaged: by chance, by name, and the one turned into the other."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

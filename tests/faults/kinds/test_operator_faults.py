@@ -1,7 +1,5 @@
 """Slow processes, restart storms, strips of sockets, brownouts and rolling restarts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A paused master decides nothing: the timers of its term stop with its process, and the pause is not silence."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Processes that stop for a while, and that die exactly around a durable write."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Late syncs, replies and timers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

@@ -1,7 +1,5 @@
 """Processes that take more and more memory, or cores without end."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

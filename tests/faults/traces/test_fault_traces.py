@@ -1,7 +1,5 @@
 """Traces: every row is accounted for, and fires where the documented mapping says."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 from typing import Any

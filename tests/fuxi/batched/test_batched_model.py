@@ -1,7 +1,5 @@
 """Fuxi's batched model against the explicit one, and against itself without waves."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """Batched Fuxi on batched Pangu, beside Shennong. ``make accuracy`` compares it with the explicit models."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

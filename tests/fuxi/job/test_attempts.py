@@ -1,7 +1,5 @@
 """The counts of attempts do not depend on which JobMaster saw them."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.job.attempts import read_attempts

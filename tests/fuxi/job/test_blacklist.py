@@ -1,7 +1,5 @@
 """An instance is never left without a machine by what it, and its task, avoid (F9)."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.config.jobs import BlacklistConfig

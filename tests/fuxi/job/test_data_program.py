@@ -1,7 +1,5 @@
 """Programs that run on data: whatever fails, the job's result is that of one machine (F9)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

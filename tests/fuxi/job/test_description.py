@@ -1,7 +1,5 @@
 """Jobs as users write them: what is accepted, what it becomes, and what is said about mistakes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A machine is drained while a job runs on it: instances end in time or run again elsewhere, and none has failed."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan

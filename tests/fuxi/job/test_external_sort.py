@@ -1,7 +1,5 @@
 """External merge sort: what it spills, against a merge sort that really sorts, and what that costs the disks."""
 
-from __future__ import annotations
-
 from heapq import heapify, heappop, heappush, merge
 
 import pytest

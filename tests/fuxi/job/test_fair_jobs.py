@@ -1,7 +1,5 @@
 """Fairness between jobs of which one has everything already: workers are given back between two instances."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

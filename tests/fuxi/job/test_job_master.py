@@ -1,7 +1,5 @@
 """Which instances a JobMaster runs when, and where, in a small fake world and by hand (F6 to F8)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """How long a JobMaster's jobs take, against bounds and brute force, and how its work scales."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """What a JobMaster does when instances, machines and it itself fail, in a small fake world (F9, F10)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Jobs under failures of everything at once: what is promised holds, and they end (F1, F4, F9, F10)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

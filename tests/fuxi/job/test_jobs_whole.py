@@ -1,7 +1,5 @@
 """Jobs in the whole simulation: messages, processes, Nuwa, Pangu, faults (F6 to F10)."""
 
-from __future__ import annotations
-
 import gc
 from collections import Counter
 from textwrap import dedent

@@ -1,7 +1,5 @@
 """Where the workers of a scan start, and its locality against the bytes on the network."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

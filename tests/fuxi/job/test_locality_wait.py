@@ -1,7 +1,5 @@
 """A job that has waited for the machines with its input keeps the other workers that it is granted."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

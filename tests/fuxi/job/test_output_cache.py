@@ -1,7 +1,5 @@
 """The shuffle's page cache and read-ahead, against hand calculations, in each form of the shuffle."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

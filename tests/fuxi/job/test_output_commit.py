@@ -1,7 +1,5 @@
 """Only one attempt's output becomes visible, and the space of the others returns (MapReduce, OSDI 2004, sec. 3.3)."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

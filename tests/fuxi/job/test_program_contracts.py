@@ -1,7 +1,5 @@
 """The contract suites of users' programs accept what keeps its contract and name what does not."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Shuffles: who pulls what, what is lost, and that bundles stand for the transfers they replace (design rule 5)."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The last instance of a small task gets a backup."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import load_text

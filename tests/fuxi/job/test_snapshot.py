@@ -1,7 +1,5 @@
 """A job's snapshot: its bytes, and that of two lives only the later can write it (F10)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

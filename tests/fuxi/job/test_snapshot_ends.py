@@ -1,7 +1,5 @@
 """A job's snapshot is in Nuwa while the job runs, and no longer (F10)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

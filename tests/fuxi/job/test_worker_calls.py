@@ -1,7 +1,5 @@
 """The answers of a JobMaster to the reports of workers."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

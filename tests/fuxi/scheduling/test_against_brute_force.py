@@ -1,7 +1,5 @@
 """The incremental scheduler decides as one that scans everything, event by event."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import HealthCheck, settings

@@ -1,7 +1,5 @@
 """How the masters of both models call the scheduler."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 from pathlib import Path

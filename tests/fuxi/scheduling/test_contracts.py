@@ -1,7 +1,5 @@
 """Every policy that comes with Fuxi keeps its contract, and one that does not is found."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.scheduler.fairness import FAIRNESS, FairnessPolicy

@@ -1,7 +1,5 @@
 """How long a request waits for a machine with its data, and what that gives (Zaharia et al., EuroSys 2010)."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.job.pending_instances import PendingInstances

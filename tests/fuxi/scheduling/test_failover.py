@@ -1,7 +1,5 @@
 """A new master's books, rebuilt from what runs and what is wanted, are the old one's."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Fair shares in closed form, and the rules of shares that change under those who wait."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 import pytest

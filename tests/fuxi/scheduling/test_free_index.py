@@ -1,7 +1,5 @@
 """Who has room, by intersections of bit sets: what a look at every machine says."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Gangs and reservations in the pure scheduler, together with locality, GPUs, quotas, preemption and failures."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """GPUs as a resource: whole GPUs, shares of one, and models; against a list of GPUs, and a published packing."""
 
-from __future__ import annotations
-
 import csv
 import gzip
 import random

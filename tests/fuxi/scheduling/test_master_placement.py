@@ -1,7 +1,5 @@
 """Where the masters of jobs start."""
 
-from __future__ import annotations
-
 from feitian_sim.scenario import build, load_text
 
 TWO_JOBS = """

@@ -1,7 +1,5 @@
 """A user's matcher under random requests with quotas, priorities, gangs and preferred places."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Who must go for whom: two levels, the lowest first, nobody twice, and no more than is right."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The worked examples of the Fuxi paper and of dominant resource fairness, to the letter."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.messages import Preference, UnitDemand

@@ -1,7 +1,5 @@
 """Fairness against parties that hold everything already: published allocations, closed forms, and what is spared."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """The scheduler's face, event by event, and the features of Fuxi that it carries: F2, F3 and F8."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.messages import Preference, UnitDemand

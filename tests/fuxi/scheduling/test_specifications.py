@@ -1,7 +1,5 @@
 """Preemption, reclaiming, quota shares and reservations against their specifications, on random states."""
 
-from __future__ import annotations
-
 import random
 from itertools import combinations
 

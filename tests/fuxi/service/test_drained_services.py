@@ -1,7 +1,5 @@
 """A machine is drained while a service runs on it: every request is answered, and the pauses are short."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.service.table import encode_integer_key

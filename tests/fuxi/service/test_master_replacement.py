@@ -4,8 +4,6 @@ By hand, with the default timeouts: a lease ends at least 15 s - 3 s = 12 s afte
 ends after at most 6 s, and its successor starts in 1.2 s. So no lease ends, and no request waits.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.service.description import ServiceDescription

@@ -1,7 +1,5 @@
 """The log of a partition: what was acknowledged is what the next owner reads, and an earlier owner can add nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog

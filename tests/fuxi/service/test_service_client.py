@@ -1,7 +1,5 @@
 """A client of a service that nobody answers: how long it waits, and when it asks again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise
 from typing import Any

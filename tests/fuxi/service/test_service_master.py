@@ -1,7 +1,5 @@
 """The ServiceMaster's decisions by hand: no clock, no messages (F5)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A role whose package nobody has put: a service that never came up ends with the reason, one that runs continues."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -4,8 +4,6 @@
 owners, or a worker loads a partition without a write that was acknowledged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A disk is busy for no longer than its work lasts."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Disks: queue, cache, space, links and failures."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import (

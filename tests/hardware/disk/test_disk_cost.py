@@ -1,7 +1,5 @@
 """The cost model of a disk, against closed forms and measurements."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from itertools import count

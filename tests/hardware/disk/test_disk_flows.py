@@ -1,7 +1,5 @@
 """Bulk transfers through disks: the disk's links bound them, and its failures reach them."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Disk, DiskConfig, MachineConfig

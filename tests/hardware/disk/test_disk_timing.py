@@ -1,7 +1,5 @@
 """Random disk times, reordering, seeks between streams, unequal machines, and scrubbing, in both models."""
 
-from __future__ import annotations
-
 from random import Random
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Journals: what survives the death of a process, of a machine and of a disk."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Journal, Machine, MachineConfig

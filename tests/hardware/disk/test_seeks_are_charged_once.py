@@ -1,7 +1,5 @@
 """A transfer's own seeks take the same time whatever else the disk does. All expected values are worked out by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter

@@ -1,7 +1,5 @@
 """Bulk flows start after the propagation latency of their way, as messages do."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND, Simulation

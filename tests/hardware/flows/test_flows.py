@@ -1,7 +1,5 @@
 """Bulk flows over a small cluster without latency: when they end, stall, continue and share."""
 
-from __future__ import annotations
-
 import csv
 import gzip
 from collections.abc import Generator

@@ -1,7 +1,5 @@
 """Rates solved for the region of an event alone against a solve of everything, event after event."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Max-min fair sharing against a brute-force solver, on a thousand random networks."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

@@ -1,7 +1,5 @@
 """The shares of time on random networks, against their definition and against a brute-force solver."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Messages share every link of their path, with each other and with flows: closed forms and the bound of capacity."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """Messages over a small cluster: latencies in closed form, queues at the NICs, and what is lost."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import DataCenter

@@ -1,7 +1,5 @@
 """Who reaches whom: distances, partitions, names of links and switches, and who is notified."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import DataCenter

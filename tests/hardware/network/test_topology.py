@@ -1,7 +1,5 @@
 """Ways through a tree and a fat tree."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware.network.topology import Topology

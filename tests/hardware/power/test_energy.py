@@ -1,7 +1,5 @@
 """Energy: published totals, closed forms, and a second integral over everything that happened."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

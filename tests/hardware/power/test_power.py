@@ -1,7 +1,5 @@
 """Power: racks lose it whole and get it back whole."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, Daemon, DataCenter, PowerConfig

@@ -1,7 +1,5 @@
 """The cache of compiled code survives damage, signals, and processes that share it."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

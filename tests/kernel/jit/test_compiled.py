@@ -1,7 +1,5 @@
 """When loops are compiled, that the cache follows edits, and that both forms compute alike."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """A loop is compiled only if the rest of its work would take longer. The clock and the compiler are fakes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

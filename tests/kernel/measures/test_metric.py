@@ -1,7 +1,5 @@
 """Metrics are computed from tables of facts and from nothing else."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Metric, Tables, measure

@@ -1,7 +1,5 @@
 """Deferred validation: as pydantic's own unions in all that can be seen, but nothing is built before it is used."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 import pytest

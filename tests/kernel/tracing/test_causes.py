@@ -1,7 +1,5 @@
 """A run with causes is the same run, and its chains are the true ones on simulations made by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

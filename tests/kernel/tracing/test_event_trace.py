@@ -1,7 +1,5 @@
 """The journal of events: what each is called, what the chain sees, and that keeping it changes nothing."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial, wraps
 from typing import Any

@@ -1,7 +1,5 @@
 """Histograms of the batched model give the results of the single requests that they stand for."""
 
-from __future__ import annotations
-
 import json
 from types import SimpleNamespace
 

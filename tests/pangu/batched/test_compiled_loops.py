@@ -1,7 +1,5 @@
 """Whole runs: small ones never import numba, compiled ones give the same digest, and edits reach the cache."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Weighted rows and changing speeds conserve bytes: repairs against bounds, and against the table without weights."""
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -1,7 +1,5 @@
 """The predicted disk work of a workload agrees with a count of its accesses, and with a repair beside its requests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

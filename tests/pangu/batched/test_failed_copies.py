@@ -1,7 +1,5 @@
 """Repairs meet servers that have stopped, and that the master has not declared dead. Both models give the hand value."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Links and writes of the batched model: against queueing theory, physical bounds and the explicit model."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

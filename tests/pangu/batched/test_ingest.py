@@ -1,7 +1,5 @@
 """Growth of the batched model's table by writes, against a count of the table and sizes worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

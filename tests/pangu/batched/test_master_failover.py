@@ -1,7 +1,5 @@
 """A new master starts no copy until it has heard of each server, in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

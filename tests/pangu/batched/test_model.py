@@ -1,7 +1,5 @@
 """The batched model: against the explicit one, against closed forms, and against a count of its own table."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

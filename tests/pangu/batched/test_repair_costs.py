@@ -1,7 +1,5 @@
 """The cost of a repair follows its rows, copies and requests. These tests count; ``make bench`` has the times."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """During a repair, the number of windows follows the simulated requests, and the windows agree with all requests."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware.facts import Busiest

@@ -1,7 +1,5 @@
 """Client requests in the batched model: against queueing theory, hand calculations and the explicit model."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Repairs that fill the hardware: against physical bounds, the explicit model, and runs without weights."""
 
-from __future__ import annotations
-
 from functools import cache
 from statistics import fmean
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """Histograms give each segment of a run the counts and latencies of its single requests."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter, defaultdict
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A batched run checks its samples, refines them once, and withholds what they still do not support."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The pools of links are updated incrementally, and must equal the sums over all their members."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """The weights of rows do not decide the repair of a disk or a machine: the reference is the same run without weights."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from itertools import combinations

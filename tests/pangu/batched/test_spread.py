@@ -1,7 +1,5 @@
 """Zones, spread rules and several pieces on one host in the batched model, against values worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Studies in the batched model: the survey, layouts that runs share, and the suggestion to use the model."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from contextlib import closing

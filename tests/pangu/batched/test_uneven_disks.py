@@ -1,7 +1,5 @@
 """The mean load of clients follows the data, also before a small sample of requests has shown that."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

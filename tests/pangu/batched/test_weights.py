@@ -1,7 +1,5 @@
 """Weighted rows in plain runs: counts are those of the real chunks, and so are the times of their copies."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Striped and degraded writes in the batched model, against hand calculations."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """``pangu.allocation_unit`` rounds up the space of every replica and piece."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.wiring import PanguCell

@@ -1,7 +1,5 @@
 """Checksums (P11): no client gets damaged bytes, what is read is repaired, what is not read is found by scrubbing."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """Periodic chunk reports, which have only what has changed, against reports of everything."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Balance between the disks of one server (P6)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

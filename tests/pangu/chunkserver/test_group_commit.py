@@ -1,7 +1,5 @@
 """Group commit: what a disk syncs together, when each write is durable, and what a failure of the disk ends."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter

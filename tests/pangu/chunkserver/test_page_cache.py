@@ -1,7 +1,5 @@
 """The page caches of chunk servers, against a plain LRU cache and hand calculations."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from random import Random
 

@@ -1,7 +1,5 @@
 """What is on a server's disks: rows, objects, damage, and the checksum that finds it (P11)."""
 
-from __future__ import annotations
-
 import google_crc32c
 import numpy as np
 import pytest

@@ -1,7 +1,5 @@
 """The space that a chunk server reserves for a write."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 from feitian_sim.hardware import ClusterConfig, DataCenter

@@ -1,7 +1,5 @@
 """PG13: damage is found within a round of scrubbing; what was found stays set aside, whoever dies in between."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

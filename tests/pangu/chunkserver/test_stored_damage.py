@@ -1,7 +1,5 @@
 """Writes that a disk lost, misdirected or serves stale: found by the checksum, repaired, and no client is misled."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

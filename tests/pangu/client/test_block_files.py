@@ -1,7 +1,5 @@
 """P13, random access files: reads and writes anywhere in blocks, by one client at a time."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from functools import partial

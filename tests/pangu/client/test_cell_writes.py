@@ -1,7 +1,5 @@
 """Writing, reading and appending through a whole cell: P2, P8, P9, and what happens when a server dies under it."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.client.retry import PanguError

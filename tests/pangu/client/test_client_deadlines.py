@@ -1,7 +1,5 @@
 """The client policy in Pangu's client: deadlines, attempts and the circuit breaker."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MILLISECOND

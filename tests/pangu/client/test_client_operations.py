@@ -1,7 +1,5 @@
 """P14, the client of a POSIX-like file system: one test for each operation that is more than a write or a read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

@@ -1,7 +1,5 @@
 """Interruptions of clients last until data comes or is safe, and not until the master says where a chunk is."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Public questions about the write path, answered by the explicit model."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import ScenarioError

@@ -1,7 +1,5 @@
 """Hedged and tied reads: against closed forms, and on every read path of a cell."""
 
-from __future__ import annotations
-
 from math import log
 from types import SimpleNamespace
 

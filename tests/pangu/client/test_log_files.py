@@ -1,7 +1,5 @@
 """Log files (P12): small appends that the client writes to all replicas itself, and what becomes of them in failures."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND

@@ -1,7 +1,5 @@
 """Reads of records: what a client gets is decoded from the replica that it has read, and only that is checked (P11)."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND

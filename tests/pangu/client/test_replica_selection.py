@@ -1,7 +1,5 @@
 """Replica selection plug-ins: the shipped example, what a selector sees, and the contract test."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 

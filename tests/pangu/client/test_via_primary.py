@@ -1,7 +1,5 @@
 """Reads and writes through a primary (``pangu.client.via_primary``), in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MIB

@@ -1,7 +1,5 @@
 """Coding on write and degraded writes in the explicit model, checked by what the disks hold."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

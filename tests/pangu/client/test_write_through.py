@@ -1,7 +1,5 @@
 """With ``pangu.block_file.write_through``, each block write costs one disk access on every replica."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import RunResult, build, load_text

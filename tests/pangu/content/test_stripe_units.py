@@ -1,7 +1,5 @@
 """``pangu.coding.stripe_unit`` in both models, against hand calculations."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """What a read of a random access file may return: short histories, legal and illegal ones."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The reference of a file's bytes, that of the tree, and what a directory's history may be."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What readers of log files may see, and what breaks the invariants of logs."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """PG8G: replicas that are no longer needed, unless the order to delete them may be in flight."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.config import CheckConfig

@@ -1,7 +1,5 @@
 """PG10, PG21 and PG22 on made-up facts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

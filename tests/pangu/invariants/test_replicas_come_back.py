@@ -1,7 +1,5 @@
 """PG3: a chunk short of replicas is a violation, unless nobody within reach has any of it and nobody was promised any."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

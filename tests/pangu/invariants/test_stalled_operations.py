@@ -1,7 +1,5 @@
 """PG8L: no file operation stalls in a healthy cell, even if it started earlier or never ends."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.config import CheckConfig

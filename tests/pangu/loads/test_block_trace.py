@@ -1,7 +1,5 @@
 """Block traces: the three formats, the account of their rows, and their replay on random access files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Client machines that a scenario does not state are as many as its loads need."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Loads of Pangu clients, against a cell that takes a fixed time for each operation."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

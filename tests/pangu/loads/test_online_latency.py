@@ -1,7 +1,5 @@
 """Latencies of online services: those that the shipped scenarios name, computed without the simulator, and simulated."""
 
-from __future__ import annotations
-
 from collections import deque
 from pathlib import Path
 from typing import Any

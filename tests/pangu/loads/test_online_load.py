@@ -1,7 +1,5 @@
 """Loads of online services: mixes by name and from published files, and what their processes do."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Set-up code that retries a creation copes with the file that a timed-out attempt has left."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.packages.pangu_source import format_package_path

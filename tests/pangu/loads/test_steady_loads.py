@@ -1,7 +1,5 @@
 """Closed loops in the batched model, and writes that expire or overwrite in both models, against Little's law."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Locations as numpy rows against a dict of sets, and the durable table."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

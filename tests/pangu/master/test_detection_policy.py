@@ -1,7 +1,5 @@
 """Failure detector plug-ins: the shipped example, what a policy sees, and the contract test."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError, Simulation

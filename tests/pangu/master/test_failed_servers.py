@@ -1,7 +1,5 @@
 """A repair avoids a server that has just failed to answer, long before the master declares that server dead."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """Who is silent for too long, and who may order writes."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Chunks are repaired, drained and spread again while a client keeps writing to them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

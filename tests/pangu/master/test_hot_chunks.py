@@ -1,7 +1,5 @@
 """Hot chunks: temporary copies relieve the servers of a chunk that many read, as far as disks allow, and go again."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An attempt that the network has delayed gets the answer that its retry got, also if that was a rejection."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.client.retry import PanguRejected

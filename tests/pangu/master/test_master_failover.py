@@ -1,7 +1,5 @@
 """P7: the loss of any master loses nothing that was acknowledged, and an isolated one acknowledges nothing any more."""
 
-from __future__ import annotations
-
 from statistics import median
 from typing import Any
 

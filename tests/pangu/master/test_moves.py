@@ -1,7 +1,5 @@
 """Balance, growth and shrinking in a running cell (P6): caps, drains, decommissioning, failures in the middle of it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

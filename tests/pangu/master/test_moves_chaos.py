@@ -1,7 +1,5 @@
 """Growth, shrinking and balance while machines, disks and the master fail at drawn times (P6): nothing is lost."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The tree of files: rules, the dataset's rows, and agreement with a plain dict under random changes."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

@@ -1,7 +1,5 @@
 """Which replica is restored next (P3): order, throttles, sources and targets, and that no chunk is forgotten."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

@@ -1,7 +1,5 @@
 """The order of repairs against its specification (P3), while replicas are lost and restored at random."""
 
-from __future__ import annotations
-
 from random import Random
 
 import numpy as np

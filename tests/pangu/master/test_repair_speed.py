@@ -1,7 +1,5 @@
 """How long a repair takes, against the closed form that its throttles give."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

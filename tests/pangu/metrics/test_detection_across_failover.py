@@ -1,7 +1,5 @@
 """Each master declares a silent server dead. The metrics count the server once for each outage."""
 
-from __future__ import annotations
-
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 

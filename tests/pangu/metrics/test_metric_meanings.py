@@ -1,7 +1,5 @@
 """Pangu's metrics mean what their names say, in the explicit and in the batched model."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel.measures.metric import AtLeast

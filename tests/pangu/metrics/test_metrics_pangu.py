@@ -1,7 +1,5 @@
 """Metrics of Pangu in runs in which nothing has ended: they are there, and say so."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

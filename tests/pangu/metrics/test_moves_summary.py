@@ -1,7 +1,5 @@
 """Drains and rebalancing are summarized as an operator times them, and the balancer's work follows its moves."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.answer.incident import build_timeline

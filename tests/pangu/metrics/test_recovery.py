@@ -1,7 +1,5 @@
 """The recovery metrics of both models count only the time in which replicas are missing."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.batched.table.group_table import GroupTable

@@ -1,7 +1,5 @@
 """What had not ended counts: cells that never heal and clients that hang do not look well."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A chunk without an acknowledged byte holds no data, so none is lost with its replicas."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.messages.master import LeaseLast

@@ -1,7 +1,5 @@
 """All tables and metrics count a replica as missing when ``pangu.time_at_risk_s`` does."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """What observers count from changes alone, against a count of everything."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

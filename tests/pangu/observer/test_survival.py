@@ -1,7 +1,5 @@
 """What is lost for good, beside what the layout says must be, and what only cannot be reached."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

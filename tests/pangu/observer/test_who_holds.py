@@ -1,7 +1,5 @@
 """Who holds a chunk, for the oracles: the machines with a replica that is whole, undamaged and of the chunk's version."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.pangu.content.extents import compute_checksum

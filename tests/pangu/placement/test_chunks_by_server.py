@@ -1,7 +1,5 @@
 """The chunks of each server of a placed dataset, against a search for each server."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Copysets load all servers evenly, and repairs and drains keep their number."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 

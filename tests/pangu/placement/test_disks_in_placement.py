@@ -1,7 +1,5 @@
 """Placement groups are hashed to disks, and a cluster is full when its fullest disk is."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

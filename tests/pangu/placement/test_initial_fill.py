@@ -1,7 +1,5 @@
 """The dataset follows the stated fill of each machine, as far as the rule allows, in few checks of that rule."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 from unittest.mock import patch
 

@@ -1,7 +1,5 @@
 """Placement policies build their fixed groups from the machines that have joined, and extend them when more join."""
 
-from __future__ import annotations
-
 import pickle
 
 import numpy as np

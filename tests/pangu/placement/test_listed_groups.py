@@ -1,7 +1,5 @@
 """``crush`` follows the groups of a real cluster: their disks, their objects, and their disks after a change."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import MIB, ScenarioError

@@ -1,7 +1,5 @@
 """Machines of several kinds under Pangu: use counts as a share of a machine's own capacity."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

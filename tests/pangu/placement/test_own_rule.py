@@ -1,7 +1,5 @@
 """Chunks that break the rule of a policy without a spread rule are reported at the end of a run."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

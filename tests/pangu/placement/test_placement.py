@@ -1,7 +1,5 @@
 """Placement policies: the contract over all of them, and what each promises."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

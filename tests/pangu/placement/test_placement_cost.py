@@ -1,7 +1,5 @@
 """Less data must not cost much more to place. Cost is counted in calls of the slow paths, not in seconds."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The published placement policies, each held against its paper's formula or against an enumeration."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from math import comb, log, sqrt
 from typing import Any

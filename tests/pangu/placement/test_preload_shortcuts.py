@@ -1,7 +1,5 @@
 """The shortcuts that preload a large dataset, each against the plain rule that it replaces."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Where a repair goes when the failure domains just suffice, so that the legal servers can be listed by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import product
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The placement policy chooses the target of every repair among the servers with a free slot, in both models."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

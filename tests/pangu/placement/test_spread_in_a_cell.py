@@ -1,7 +1,5 @@
 """Spread rules in the explicit model, checked by the disks: shared machines, misplaced chunks, and their return."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import combinations
 from typing import Any

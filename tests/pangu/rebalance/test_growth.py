@@ -1,7 +1,5 @@
 """Growth starts from the cluster without the later machines, moves what a hash function moves, and ends once."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Balance (P6): the contract over all rebalancers, and what each promises, on paper."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import numpy as np

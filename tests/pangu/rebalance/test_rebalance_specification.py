@@ -1,7 +1,5 @@
 """Rebalancers against their specification, on random clusters with unequal servers and chunks."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

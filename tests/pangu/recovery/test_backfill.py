@@ -1,7 +1,5 @@
 """Under ``crush`` the placement group is the unit of repair, joins and drains, in both models."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Under ``crush``, a piece waits if its group has no disk for it or that disk is full. It is not copied elsewhere."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 

@@ -1,7 +1,5 @@
 """The preset ``ceph`` against the recordings of Ceph 18.2.7 with mClock, and the order of its backfills."""
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -1,7 +1,5 @@
 """Chunks, stripes and placement groups below ``pangu.min_pieces`` block their requests, in both models."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

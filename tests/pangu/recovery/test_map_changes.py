@@ -1,7 +1,5 @@
 """The cost of changes of the cluster map, against sets of times and a copy that waits object by object."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """What is reported of repair, drains, time at risk and blocked requests, in cases that once misled."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.experiments.bottleneck import find_detection_bottleneck

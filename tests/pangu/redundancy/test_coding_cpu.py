@@ -1,7 +1,5 @@
 """Decoding takes the time of its input on one core, in both models."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """A user's erasure codes and repair plans, against times and traffic that are derived by hand."""
 
-from __future__ import annotations
-
 import runpy
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Our rules of codes against a library that codes real bytes (PyECLib, with Intel's ISA-L)."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Redundancy schemes against brute force and published numbers."""
 
-from __future__ import annotations
-
 from math import comb
 
 import numpy as np

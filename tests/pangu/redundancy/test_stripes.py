@@ -1,7 +1,5 @@
 """A cell with an erasure code: repair by decoding, degraded reads, loss, and replicas that become stripes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Capacity, room to rebuild and movement, against batched runs and values worked out by hand."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 from typing import Any

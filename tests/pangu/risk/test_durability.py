@@ -1,7 +1,5 @@
 """Durability of small clusters against values worked out by hand: blocked repair, and the disks of a placement."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

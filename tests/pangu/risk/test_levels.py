@@ -1,7 +1,5 @@
 """What a layout survives at each level, against brute force and against values worked out by hand."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

@@ -1,7 +1,5 @@
 """Counting and failure biasing against closed forms and brute force, on tables that are made by hand."""
 
-from __future__ import annotations
-
 import math
 from itertools import combinations
 

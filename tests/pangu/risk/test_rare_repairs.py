@@ -1,7 +1,5 @@
 """The repair rows of a durability study hold for failures that no simulated run meets."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

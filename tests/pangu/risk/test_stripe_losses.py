@@ -1,7 +1,5 @@
 """Layouts of stripes: every policy places them, and their losses agree with brute force."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from math import comb
 

@@ -3,8 +3,6 @@
 The closed forms are those that the durability simulators of others were found to break, for several sizes.
 """
 
-from __future__ import annotations
-
 import math
 from itertools import combinations
 

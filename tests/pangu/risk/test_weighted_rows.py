@@ -1,7 +1,5 @@
 """Weighted rows against single chunks, on a cluster that is small enough for both."""
 
-from __future__ import annotations
-
 import json
 from statistics import fmean
 

@@ -1,7 +1,5 @@
 """The survey of weighted rows against that of every chunk."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A browser, and a small run with sampled machines, for the tests of the console and of the export of traces."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

@@ -3,8 +3,6 @@
 Any error in the browser's console fails a test.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`feitian dayu serve`: the token, the answers, and turns with the command line."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import signal

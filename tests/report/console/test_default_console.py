@@ -1,7 +1,5 @@
 """The console that `feitian run` writes beside its page."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """`feitian explore` with folders and options that are wrong, and with more facts than a page holds."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Views of machines and curves, against the scenario's faults and against other tables of the run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """`feitian export perfetto`: Perfetto's trace processor reads the export, and counts what the tables of the run count."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The console in the words of the timeline, on a run in which the rack of Nuwa's leader loses power under a job."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A package spreads from one machine to all others: how fast, beside what is possible, and whoever dies."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.runtime.spread_harness import PACKAGE, Harness

@@ -1,7 +1,5 @@
 """Who fetches which piece of a package from whom: decided by one tracker, against the closed form and rule by rule."""
 
-from __future__ import annotations
-
 from math import ceil, log2
 
 import pytest

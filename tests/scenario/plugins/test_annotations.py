@@ -1,7 +1,5 @@
 """Python evaluates annotations on demand, so a plug-in may annotate with names that it imports only for type checking."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from feitian_sim.scenario import build

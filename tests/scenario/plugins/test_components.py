@@ -1,7 +1,5 @@
 """Components, controllers and the metrics of plug-ins, from a scenario to the results of a run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import dedent, indent
 

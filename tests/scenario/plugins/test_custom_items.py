@@ -1,7 +1,5 @@
 """Loads and faults of the user's own, named as ``file.py:Class``."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

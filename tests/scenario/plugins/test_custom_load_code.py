@@ -1,7 +1,5 @@
 """Code of the user's own that loads name as file.py:Class: roles and hot spots of services, jobs and their tasks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """An exception in any kind of plug-in names its file and line, whichever command runs it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """`file.py:Class`: loaded without a trace in the interpreter; whatever is wrong in it is said with file and line."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 
@@ -13,7 +11,6 @@ from feitian_sim.scenario.plugins.loader import blame_user_code, create_instance
 
 HERE = Position("s.yaml", 3, 14)
 POLICY = """\
-from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """Runs are independent, wherever a plug-in keeps its state."""
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Mistakes in a policy that raise no exception of their own."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

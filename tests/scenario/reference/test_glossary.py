@@ -1,7 +1,5 @@
 """``explain`` knows every name, and says what it means in words."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

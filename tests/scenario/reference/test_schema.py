@@ -1,7 +1,5 @@
 """The JSON Schema: draft 7, it accepts what the loader accepts, and every field is described."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

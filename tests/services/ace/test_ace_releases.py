@@ -1,7 +1,5 @@
 """Releases: rolling, without a lost request, taken back when a version is bad, and back again by hand."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

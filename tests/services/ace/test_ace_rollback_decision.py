@@ -1,7 +1,5 @@
 """The decision to finish or roll back a release, without a simulation."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.ace.control.rollback import Answers, ReleaseDecision, decide_release

@@ -1,7 +1,5 @@
 """The report of applications without a healthy instance, from small tables."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -1,7 +1,5 @@
 """ACE's sentences in the summary."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Applications on the whole platform: what their pages use, upgrades of ACE itself, alarms, and the loss of a host."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

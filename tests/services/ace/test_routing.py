@@ -1,7 +1,5 @@
 """Routers: health checks, balance, affinity, retries with a budget, queues and time limits."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

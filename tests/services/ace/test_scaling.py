@@ -1,7 +1,5 @@
 """Scaling by load, with cool-down, and what theory says of servers that start when they are needed."""
 
-from __future__ import annotations
-
 from itertools import accumulate, pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """Two boots of one instance: the superseded boot of a host that is cut off runs beside the next."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.ace.ports import format_pool_service

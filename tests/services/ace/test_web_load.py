@@ -1,7 +1,5 @@
 """Visits to web applications: the shape of the day, flash crowds, and what is drawn of each visit."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Changes of an instance that meet: with each other, and with faults in the middle of a migration."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

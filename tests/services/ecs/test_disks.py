@@ -1,7 +1,5 @@
 """Disks and snapshots of ECS: attached to one host, thin, copied without a pause."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.services.ecs_harness import GIB, EcsHarness

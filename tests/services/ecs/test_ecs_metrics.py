@@ -1,7 +1,5 @@
 """Metrics of ECS from facts that are given, and the numbers that its processes give to monitoring."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

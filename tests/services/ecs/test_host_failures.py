@@ -1,7 +1,5 @@
 """Instances whose hosts die, pause or are cut off, and masters that succeed each other."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.services.instance_harness import InstanceHarness

@@ -1,7 +1,5 @@
 """Host policies: each keeps its contract, and chooses what its definition says, host by host."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

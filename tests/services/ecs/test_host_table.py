@@ -1,7 +1,5 @@
 """The host table, placement groups and the placer."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import GIB, Simulation

@@ -1,7 +1,5 @@
 """Invariants of instances: short stories, legal and illegal ones. Facts come 10 ms apart."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Users of instances who do not get what they ask for."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

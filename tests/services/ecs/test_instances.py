@@ -1,7 +1,5 @@
 """Instances: made, started, stopped, restarted, resized and deleted; started elsewhere when their host dies."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -4,8 +4,6 @@ With memory M, bandwidth B and dirty rate D, r = D / B, round i sends M r^i. It 
 above the allowed downtime. The total is (M / B) (1 - r^(n+1)) / (1 - r), the downtime M r^n / B and the switch-over.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.services.ecs_harness import EcsHarness

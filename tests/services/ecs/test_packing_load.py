@@ -1,7 +1,5 @@
 """``instance-packing``: requests of a trace are placed, and leave, or come until enough was asked for."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

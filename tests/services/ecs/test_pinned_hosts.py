@@ -1,7 +1,5 @@
 """A machine with a pinned VM becomes a host again, although Fuxi has room for its worker elsewhere."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.fuxi.service.worker_pool import WorkerPool

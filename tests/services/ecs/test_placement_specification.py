@@ -3,8 +3,6 @@
 ``test_host_policies.py`` tests which of the allowed hosts each policy prefers.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Instances compete for the cores of their host."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.hardware import DataCenter

@@ -1,7 +1,5 @@
 """Fragmentation counts only resources that exist."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

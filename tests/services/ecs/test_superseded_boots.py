@@ -1,7 +1,5 @@
 """Instances outlive their control plane. Superseded boots are fenced, and stop when their host returns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The master answers only from state that is durable: a failover must not bring back a table that was reported gone."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any

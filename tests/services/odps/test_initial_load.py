@@ -1,7 +1,5 @@
 """The initial tables are loaded even if a server that the load uses is lost for good, or the masters are late."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

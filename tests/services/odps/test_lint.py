@@ -1,7 +1,5 @@
 """Errors in the section ``odps`` and in loads of queries, which are reported with their line before anything runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.runtime.lint import ScenarioProblems

@@ -1,7 +1,5 @@
 """ODPS in a whole small cell: statements, answers, quotas, and what continues when processes die."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from typing import Any

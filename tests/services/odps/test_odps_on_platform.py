@@ -1,7 +1,5 @@
 """ODPS among the other parts: Dayu gives it another version, and Shennong raises an alarm when queries wait."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

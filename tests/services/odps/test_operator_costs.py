@@ -1,7 +1,5 @@
 """The first questions of SQL users, against hand values: joins, skew, pruning, distinct counts, sorts and reducers."""
 
-from __future__ import annotations
-
 from math import log2
 from pathlib import Path
 from random import Random

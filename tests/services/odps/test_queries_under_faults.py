@@ -1,7 +1,5 @@
 """Queries, some of TPC-H among them, answer as one engine does while machines that work for them die."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from itertools import product

@@ -3,8 +3,6 @@
 The two numbers of the cost model are calibrated at 10 GB. What it says of 2 and 100 GB is a prediction.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import subprocess

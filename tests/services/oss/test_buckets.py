@@ -1,7 +1,5 @@
 """Buckets: their names, their creation and deletion, and the permission to use them."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.oss.content import create_content

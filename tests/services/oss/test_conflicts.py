@@ -1,7 +1,5 @@
 """Concurrent writes of one object."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

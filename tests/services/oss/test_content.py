@@ -1,7 +1,5 @@
 """Contents behave as the bytes for which they stand, also when they are cut into the records of a file."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

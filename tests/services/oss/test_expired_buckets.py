@@ -1,7 +1,5 @@
 """While the table of buckets does not answer, only reads that find their object use a server's expired copy."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

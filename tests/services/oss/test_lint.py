@@ -1,7 +1,5 @@
 """Errors in loads of objects, which are reported with their line before anything is simulated."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.runtime.lint import ScenarioProblems

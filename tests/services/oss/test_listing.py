@@ -1,7 +1,5 @@
 """Pages of lists against a plain computation over all names, and how many rows they read."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Loads of objects: what clients get while servers of OSS and workers of OTS die, and a log that is replayed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

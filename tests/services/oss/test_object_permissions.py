@@ -1,7 +1,5 @@
 """Which capability permits what in a bucket."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.oss.messages import DeleteObjects

@@ -1,7 +1,5 @@
 """Requests for objects: from a scenario's mix, from COSHarness's workloads, and from logs of HTTP requests."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """OS3: files of OSS that are left when all buckets are deleted."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.checking.config import CheckConfig

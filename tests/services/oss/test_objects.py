@@ -1,7 +1,5 @@
 """Objects in buckets: written, read, listed, copied, deleted, in parts, in versions and on condition."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.oss.content import compute_etag, create_content, slice_content

@@ -1,7 +1,5 @@
 """The object store on the whole platform: a load, the loss of a server, and what its clients feel."""
 
-from __future__ import annotations
-
 import pytest
 
 import feitian_sim

@@ -3,8 +3,6 @@
 Clients of the same name use the same request ids, as the attempts of one request do.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """Preloaded objects behave like written ones: in lists, in reads, and when their space is reclaimed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

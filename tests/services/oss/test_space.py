@@ -1,7 +1,5 @@
 """The space of deleted objects comes back, also after crashes, and no object loses its bytes."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """Multipart uploads: the object appears whole or not at all."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.oss.content import concatenate, create_content

@@ -1,7 +1,5 @@
 """Bloom filters against the closed form of their errors."""
 
-from __future__ import annotations
-
 from math import exp
 
 import pytest

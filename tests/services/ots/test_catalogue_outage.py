@@ -1,7 +1,5 @@
 """Loads on a table while the worker of the catalogue is lost."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

@@ -1,7 +1,5 @@
 """The client of tables, on partitions that keep their rows in a dict."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Compaction policies against the closed forms of write amplification and of space."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.ots.partition.compaction_policies import POLICIES, LevelledCompaction, TieredCompaction

@@ -1,7 +1,5 @@
 """Rows that are there at the start: they cost no memory, and are read from the disks of Pangu's dataset."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 
 import pytest

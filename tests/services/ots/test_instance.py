@@ -1,7 +1,5 @@
 """An instance of OTS on the whole platform: partitions served by Fuxi, kept in Pangu, guarded by Zhongkui."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

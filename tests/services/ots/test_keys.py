@@ -1,7 +1,5 @@
 """Keys of rows as bytes: they sort as their columns do, and can be read without a schema."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What is wrong with a section ``ots`` is said where it stands, before anything is simulated."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.runtime.lint import ScenarioProblems

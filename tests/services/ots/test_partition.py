@@ -1,7 +1,5 @@
 """The storage of a partition against a dict: whatever was written is read, from memory or files, also after a crash."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """What a request needs a permission on follows from its keys, so that a client cannot name another table."""
 
-from __future__ import annotations
-
 from feitian_sim.services.ots.keys import encode_key, encode_table_prefix
 from feitian_sim.services.ots.messages import ReadRows, ScanRows, Write, WriteRows
 from feitian_sim.zhongkui.resources import Pattern

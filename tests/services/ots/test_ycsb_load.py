@@ -1,7 +1,5 @@
 """Loads of YCSB on tables of OTS: each kind of operation, and what clients get while workers die."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Properties of YCSB, and which records its operations use."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from typing import Any

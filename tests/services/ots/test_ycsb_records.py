@@ -1,7 +1,5 @@
 """The records of YCSB that a table has at the start."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 
 from feitian_sim.services.ots.keys import decode_key, encode_key, encode_table_prefix

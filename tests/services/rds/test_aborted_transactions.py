@@ -1,7 +1,5 @@
 """A transaction that the server has rolled back is never reported as committed."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from feitian_sim.kernel import SECOND, Steps

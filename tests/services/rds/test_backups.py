@@ -1,7 +1,5 @@
 """Backups in a real OSS: a new database gets the state of any instant that the backups cover, and no other."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

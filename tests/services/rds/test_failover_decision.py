@@ -1,7 +1,5 @@
 """The failover decision, without a simulation."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.rds.failover import Failover, decide_failover

@@ -1,7 +1,5 @@
 """Followers of a database catch up while its clients keep committing."""
 
-from __future__ import annotations
-
 from itertools import count
 from typing import Any
 

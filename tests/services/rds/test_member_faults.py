@@ -1,7 +1,5 @@
 """Faults on primaries, standbys and read replicas, with disks in Pangu and with local ones."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND, ScenarioError

@@ -1,7 +1,5 @@
 """Members of a database: what has committed survives a failover, whoever dies when."""
 
-from __future__ import annotations
-
 import random
 from functools import partial
 from typing import Any

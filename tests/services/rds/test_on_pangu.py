@@ -1,7 +1,5 @@
 """A database on disks of Pangu: its instance dies, and boots on another host with the same disks."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.pangu.cell_harness import CellHarness

@@ -1,7 +1,5 @@
 """Replication and failover beside published numbers and closed forms."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

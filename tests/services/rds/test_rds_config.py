@@ -1,7 +1,5 @@
 """Configuration of databases: what the scenario may say, and the instances that follow from it; and the metrics."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

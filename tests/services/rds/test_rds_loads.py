@@ -1,7 +1,5 @@
 """Loads of databases: TPC-C at its published ceiling, mixes of BenchBase, and a bank whose total is constant."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Metrics of databases from facts alone."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -1,7 +1,5 @@
 """Reads from replicas are recorded as requests."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.rds.errors import SERVER_LOST

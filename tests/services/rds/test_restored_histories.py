@@ -1,7 +1,5 @@
 """Reads of a restored database are checked against its origin, whenever and whether a load runs there."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 
 import pytest

@@ -1,7 +1,5 @@
 """The search for deadlocks: its result, and its cost."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import Random
 from unittest.mock import patch

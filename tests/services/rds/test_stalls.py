@@ -1,7 +1,5 @@
 """A database that never serves is reported at the end of a run, with the reason."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario import build, load_text

@@ -1,7 +1,5 @@
 """The storage engine against a dict: what has committed is there, also after a crash; nothing else is."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Two boots of one member: the superseded boot of a host that is cut off runs beside the next."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,8 +1,6 @@
 """Transactions on one server: isolation by row locks, deadlocks, time limits, and group commit beside published
 numbers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A new version of RDS: each host's members start again with it, the primary last."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.dayu.facts import Installed

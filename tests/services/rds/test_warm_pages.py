@@ -1,7 +1,5 @@
 """A standby has in its buffer pool only pages that it has used to apply changes."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A small cell with a security service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.authority.facts import Denied, KeyUpdatesReceived

@@ -5,8 +5,6 @@ The rules of the services are written down a second time here, on mutable dicts 
 models is as visible as one in the search.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from typing import Any

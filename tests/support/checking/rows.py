@@ -1,7 +1,5 @@
 """Histories written as rows, one for each operation, and the checker's verdict on them."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.history import History
 from feitian_sim.checking.linearizability import Verdict, check
 from feitian_sim.checking.models import Deterministic

@@ -7,8 +7,6 @@
 |                    | these three also no-node |
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Hashable
 from typing import Any

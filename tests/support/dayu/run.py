@@ -1,7 +1,5 @@
 """A run of a small cluster that Dayu deploys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The smallest scenario with a rollout. It has two gates: behind the canary, and behind the other two machines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 TEXT = """\

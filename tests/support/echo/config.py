@@ -1,7 +1,5 @@
 """What a scenario can say of Echo: the section ``echo:``."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, StrictModel, mark_as_text

@@ -1,7 +1,5 @@
 """What happens in Echo, as facts: metrics, tables and invariants are computed from them."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """What must always hold of Echo."""
 
-from __future__ import annotations
-
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from tests.support.echo.facts import Answered

@@ -1,7 +1,5 @@
 """The rules of ``feitian lint`` for the section ``echo``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.kernel.problem import Problem

@@ -1,7 +1,5 @@
 """The messages of Echo, and the permission that they need."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.record import record
 from feitian_sim.kuafu import Need
 

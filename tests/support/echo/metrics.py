@@ -1,7 +1,5 @@
 """What is measured of Echo."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.measures.metric import Metric
 
 METRICS = (

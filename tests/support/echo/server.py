@@ -1,7 +1,5 @@
 """One server of Echo on its machine, through all its restarts."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Machine
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.runtime.cell_context import CellContext

@@ -1,7 +1,5 @@
 """Echo in the table of subsystems: all that the rest of the platform knows of it."""
 
-from __future__ import annotations
-
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 from tests.support.echo.config import EchoConfig
 from tests.support.echo.loads.config import EchoLoad

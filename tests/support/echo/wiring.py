@@ -1,7 +1,5 @@
 """Builds Echo on a data centre."""
 
-from __future__ import annotations
-
 from feitian_sim.runtime.cell_context import CellContext
 from tests.support.echo.config import EchoConfig
 from tests.support.echo.server import ROLE, EchoServer

@@ -1,7 +1,5 @@
 """Two racks of machines with calls between them, and faults on the way."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One small data centre for the tests of process and operator faults: daemons that tick, write and compute."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

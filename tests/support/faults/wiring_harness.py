@@ -1,7 +1,5 @@
 """Hardware with faults wired to it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

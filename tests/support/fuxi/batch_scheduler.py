@@ -3,8 +3,6 @@
 It shares no code with the simulator, and recomputes everything at every instant.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import NamedTuple
 

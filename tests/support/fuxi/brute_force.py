@@ -4,8 +4,6 @@ It keeps no index, no queue and no order; each decision looks at every unit and 
 units go is ``FirstFit``, so that both schedulers choose the same machine.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.resources import fits

@@ -4,8 +4,6 @@ The application (``Sweep``) wants so many workers, gives each pieces of fixed wo
 nothing in Nuwa: a new attempt asks the workers what there is. What it does is what a JobMaster must do, at its smallest.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import Any
 

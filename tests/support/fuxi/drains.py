@@ -1,7 +1,5 @@
 """Drains of machines in harnesses that have a whole Fuxi: its operator, and what is really left on a machine."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.fuxi.operator import FuxiOperator

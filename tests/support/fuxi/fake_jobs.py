@@ -1,7 +1,5 @@
 """A Fuxi without machines: jobs are kept after a moment and end after a time; some are rejected, some fail."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ It does what the FuxiMaster, Tubos, workers and Nuwa do, without messages: grant
 served; a worker takes ``start_ns`` to come up; an instance takes its computing time, times its machine's slowness.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from heapq import heappop, heappush
 from itertools import count

@@ -1,7 +1,5 @@
 """A whole small cell for tests of jobs: machines, Nuwa, Pangu, Fuxi, and a client that submits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

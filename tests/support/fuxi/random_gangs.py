@@ -1,7 +1,5 @@
 """Random jobs, faults and failovers around the pure scheduler, with an audit after every call."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable

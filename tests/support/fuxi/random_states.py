@@ -1,7 +1,5 @@
 """Random states of a nearly full scheduler, with a record of their own for specifications by brute force."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Iterable, Sequence

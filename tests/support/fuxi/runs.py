@@ -1,7 +1,5 @@
 """Runs of small Fuxi scenarios in memory, in either model."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

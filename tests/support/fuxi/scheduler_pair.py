@@ -1,7 +1,5 @@
 """Both schedulers side by side: every event goes to both, and they must answer the same."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.messages import Preference, UnitDemand
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig

@@ -1,7 +1,5 @@
 """A whole small cell for tests of services: machines, Nuwa, Fuxi, clients that ask; and what must hold at any instant."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Arithmetic of resource vectors, as the yardsticks need it: one unit after the other, amount by amount."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.resources import Vector
 
 

@@ -1,7 +1,5 @@
 """A brute-force solver of max-min fair rates."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 

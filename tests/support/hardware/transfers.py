@@ -1,7 +1,5 @@
 """A small cluster for the tests of flows and messages, and what starts them and notes their ends."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Flow

@@ -1,7 +1,5 @@
 """A few machines with processes that call each other, for tests of Kuafu."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The messages of a test service."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from feitian_sim.kuafu import Need

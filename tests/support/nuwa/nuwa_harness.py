@@ -1,7 +1,5 @@
 """A Nuwa cell on a few racks, with clients."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware import ClusterConfig, DataCenter

@@ -1,7 +1,5 @@
 """Small runs of the batched model with client requests."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

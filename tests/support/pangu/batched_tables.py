@@ -1,7 +1,5 @@
 """Fact tables of requests in the batched model."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

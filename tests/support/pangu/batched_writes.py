@@ -1,7 +1,5 @@
 """Checks of the writes of the batched model."""
 
-from __future__ import annotations
-
 from feitian_sim.scenario.platform.wiring import RunResult
 
 

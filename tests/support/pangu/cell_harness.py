@@ -1,7 +1,5 @@
 """A small Pangu cell on simulated hardware, for tests: what is on it, what happened, and clients that run at once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import Any
 

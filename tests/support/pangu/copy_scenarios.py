@@ -1,7 +1,5 @@
 """Scenarios of a drain and of a replacement, whose times can be worked out by hand."""
 
-from __future__ import annotations
-
 REPLACEMENT = """
 name: replacement
 duration: 10m

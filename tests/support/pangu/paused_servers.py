@@ -1,7 +1,5 @@
 """Pauses a chunk server of a cell."""
 
-from __future__ import annotations
-
 from tests.support.pangu.cell_harness import CellHarness
 
 

@@ -4,8 +4,6 @@ The random adversary (:mod:`adversary`) injects faults here where it likes; what
 stands in ``checks``.
 """
 
-from __future__ import annotations
-
 from heapq import heappop, heappush
 from typing import Any
 

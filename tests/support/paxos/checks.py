@@ -1,7 +1,5 @@
 """What must hold whatever the adversary does, looked at from above: all members, all disks, all that was said."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.paxos import Members, Noop

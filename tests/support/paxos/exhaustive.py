@@ -9,8 +9,6 @@ A member's transitions depend on its own state and the event alone, so each is c
 search itself goes over tuples of numbers.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections import deque
 from dataclasses import replace

@@ -4,8 +4,6 @@ The disk keeps what was synced; of the rest a machine's crash leaves a random be
 next incarnation syncs that before it believes it. The clock runs within the bound that the configuration states.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

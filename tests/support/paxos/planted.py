@@ -1,7 +1,5 @@
 """Bugs to be planted in consensus, each in one place and each the kind that real systems have had."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

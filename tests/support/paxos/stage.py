@@ -4,8 +4,6 @@ Nothing happens by itself: time passes, messages arrive and disks sync when the 
 is one thing done by the story (``*``) or by a member.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Any
 

@@ -4,8 +4,6 @@
 commit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Stories of members: who lacks something, is added, is removed, or has lost its disk. Narrated by :mod:`stories`."""
 
-from __future__ import annotations
-
 from feitian_sim.paxos import PaxosConfig
 from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, Install
 from tests.support.paxos.stage import Stage

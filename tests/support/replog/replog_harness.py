@@ -1,7 +1,5 @@
 """A replicated log on simulated machines: members, one on each rack, and a state machine that keeps what it received."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Headless Chromium for tests and benchmarks, by Playwright, and Perfetto's trace CPU in it."""
 
-from __future__ import annotations
-
 import base64
 import shutil
 from collections.abc import Iterator

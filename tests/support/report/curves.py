@@ -1,7 +1,5 @@
 """The curves of a run whose facts are in memory."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A cut of platform/day-in-the-life: all its parts and loads, and three faults, on 40 machines in 4 minutes."""
 
-from __future__ import annotations
-
 from tests.support.paths import REPOSITORY
 
 SCENARIO = REPOSITORY / "scenarios" / "platform" / "day-in-the-life.yaml"

@@ -1,7 +1,5 @@
 """Rules that every figure keeps: a short caption, linear axes from zero, and a record that is true and complete."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager

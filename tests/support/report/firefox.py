@@ -1,7 +1,5 @@
 """Headless Firefox, by its Marionette protocol. Playwright's BiDi client needs commands that Firefox ESR lacks."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import socket

@@ -1,7 +1,5 @@
 """Hand-made fact tables of incidents."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Column, Tables

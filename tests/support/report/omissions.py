@@ -1,7 +1,5 @@
 """Finds what a run did, by its facts and segments.csv, that its screen does not show."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

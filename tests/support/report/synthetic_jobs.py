@@ -1,7 +1,5 @@
 """A results folder with jobs on Fuxi made without a simulator: a machine is lost at 10 min, a master fails at 15 min."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A results folder made without a simulator: a rack lost at 10 min, noticed at 25 min, repaired by 40 min."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A data centre in which all machines want one package that one machine has."""
 
-from __future__ import annotations
-
 from math import ceil, floor, log2
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A small scenario of requests that queue for cores."""
 
-from __future__ import annotations
-
 from feitian_sim.scenario import Loaded, load_text
 
 QUEUE = """\

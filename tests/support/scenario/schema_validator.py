@@ -1,7 +1,5 @@
 """Validates data against the committed JSON Schema, as an editor does."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import cache

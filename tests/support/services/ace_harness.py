@@ -1,7 +1,5 @@
 """Applications on stand-ins for instances of ECS: real Nuwa, real messages, real control servers and routers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from dataclasses import replace
 from functools import partial

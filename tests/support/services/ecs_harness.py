@@ -1,7 +1,5 @@
 """A small platform with ECS, on which tests make instances and look at what has happened."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Generator
 from typing import Any

@@ -1,7 +1,5 @@
 """A stand-in for the service below the client of OTS: partitions that keep their rows in a dict."""
 
-from __future__ import annotations
-
 from bisect import bisect_right, insort
 from collections.abc import Callable, Sequence
 from dataclasses import replace

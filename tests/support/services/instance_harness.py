@@ -1,7 +1,5 @@
 """ECS on the platform of ``scenarios/check/instances.yaml``, without its loads and faults, with all invariants on."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A whole small cell with ODPS for tests: machines, Nuwa, Pangu, Fuxi, and a client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any

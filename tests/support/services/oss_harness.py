@@ -1,7 +1,5 @@
 """Servers of OSS on a small Pangu cell, with tables that are kept in a dict."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

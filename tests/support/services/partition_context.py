@@ -1,7 +1,5 @@
 """A partition in a worker, for tests of programs: on a real cell of Pangu, without Fuxi."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random queries over small tables with NULLs and duplicates."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pyarrow as pa

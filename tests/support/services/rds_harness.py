@@ -1,7 +1,5 @@
 """Databases on stand-ins for instances: real Nuwa, real messages, and disks in memory that outlive their instances."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sample tables, and queries over them."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pyarrow as pa

@@ -1,7 +1,5 @@
 """Runs the stages of a plan instance by instance: reads a part of each table, runs, splits, hands over."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Partitions of OTS on a real cell of Pangu, without workers, for tests of their storage."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -4,8 +4,6 @@ The names of the columns come from the test files of sqlglot, the values from th
 drawn from few numbers; the calendar is the real one.
 """
 
-from __future__ import annotations
-
 import gzip
 import re
 from datetime import date, timedelta

@@ -1,7 +1,5 @@
 """Subjects of figures for tests of alarm rules."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Generates the documentation's table of agreement from the log of a campaign."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The oracle of physical bounds: capacities, Little's law, and the minimum speed of background copies."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 

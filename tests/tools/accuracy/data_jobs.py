@@ -4,8 +4,6 @@ A mean hides a short job behind a long one, so each job has its own load. The or
 models, and with the time that its bytes need on idle hardware.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from itertools import product

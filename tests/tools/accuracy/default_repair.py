@@ -4,8 +4,6 @@ A case loses a disk, a machine or a rack of an idle cluster. The bound uses no c
 if a repair lies outside that range.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import sys

@@ -1,7 +1,5 @@
 """The differential oracle: each shortcut against the full mechanism, on the same scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field

@@ -8,8 +8,6 @@ from the systems themselves (Fuxi's process tables, ECS's guests, the servers of
 - A fault that hit nothing is named in a warning.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase

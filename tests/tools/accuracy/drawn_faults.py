@@ -1,7 +1,5 @@
 """Draws faults of every kind, on every role and form of target, to add to a random scenario."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 from typing import Any

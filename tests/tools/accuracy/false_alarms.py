@@ -4,8 +4,6 @@ A case loses a disk, a machine or a rack of 40 to 1,000 machines that are 60 % f
 one withholds a result, or if more than a tenth are simulated again.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from functools import partial

@@ -11,8 +11,6 @@ figures, so it can also check the results of another version:
 - A bar of the Gantt chart is an attempt, and ends no later than its machine.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -11,8 +11,6 @@ Only :mod:`.plotted` calls the code under test. The expected values are computed
 :mod:`.figure_events`, which has the comparisons with single events and also applies them to stored runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache, partial

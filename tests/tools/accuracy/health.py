@@ -3,8 +3,6 @@
 They take the scenarios of services and loads, whose only load is light and named ``users``, and make it steady.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Iterator

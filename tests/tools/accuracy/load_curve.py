@@ -4,8 +4,6 @@ The stated rate is computed here from the keys as the guide defines them, withou
 is compared with the starts of the requests that clients report, in every span between two points of a grid.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import combinations

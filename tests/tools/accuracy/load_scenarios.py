@@ -3,8 +3,6 @@
 A new kind of load needs a row in :data:`TEMPLATES`. Its pacing is drawn from the keys of its configuration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from copy import deepcopy
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The metamorphic oracle: changes of a scenario whose effect is known without knowing the answer."""
 
-from __future__ import annotations
-
 import gc
 import json
 import math

@@ -3,8 +3,6 @@
 It reads neither the links' counters nor the topology's routes, so it also sees bytes that a model forgets to charge.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager

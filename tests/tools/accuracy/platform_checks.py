@@ -3,8 +3,6 @@
 Run ``python -m tests.tools.accuracy.platform_checks``; it takes about ten CPU minutes. Both shrink the shipped study.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Collects the numbers that the figures, the console and the summary show for a run in memory, without rendering."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """Properties of the batched Pangu that need no explicit model, and so are also checked on large clusters."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from collections.abc import Iterator

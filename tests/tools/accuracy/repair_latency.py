@@ -4,8 +4,6 @@ The repair is sized to the loads, so that each has enough requests during it for
 ``latency in repair`` of :mod:`.differential`.
 """
 
-from __future__ import annotations
-
 import math
 from random import Random
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The batched model's answers do not depend on the sizes of its samples. This needs no explicit model."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

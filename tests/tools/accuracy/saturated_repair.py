@@ -4,8 +4,6 @@ Latencies have no stable value there, so its oracle compares the repair time and
 hardware is no exemption, and a withheld result is a finding.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from random import Random

@@ -3,8 +3,6 @@
 To have a new setting compared, draw it in the family that it affects.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from random import Random

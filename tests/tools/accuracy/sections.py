@@ -1,7 +1,5 @@
 """Sections of a scenario that an oracle knows to be present."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ It shrinks the tables of a scenario, generates rows that have their statistics, 
 costs of starting an instance and of scanning are set to zero, because they would hide all others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from random import Random

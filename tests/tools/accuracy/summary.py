@@ -4,8 +4,6 @@ It reads the text of the tables of loads, so it also covers their formatting. On
 come from the code under test. Where the facts leave a value open, as histograms do, it accepts the possible range.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Sequence

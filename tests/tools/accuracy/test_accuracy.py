@@ -1,7 +1,5 @@
 """Fixed scenarios pass all oracles, and each oracle finds a planted fault."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from dataclasses import replace

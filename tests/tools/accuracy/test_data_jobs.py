@@ -1,7 +1,5 @@
 """Jobs and repair that share hard disks, with the page cache off; and the oracle of job times itself."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """The oracle of faults draws every kind, and notices when any of them is disabled."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

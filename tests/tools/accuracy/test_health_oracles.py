@@ -1,7 +1,5 @@
 """The oracles of health find planted errors."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

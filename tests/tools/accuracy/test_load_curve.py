@@ -1,7 +1,5 @@
 """The generator covers every kind of load and of pacing, and the oracle finds loads that differ from their keys."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import get_args
 

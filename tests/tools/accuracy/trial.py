@@ -1,7 +1,5 @@
 """Runs one scenario and its variants, and compares their results over seeds."""
 
-from __future__ import annotations
-
 import json
 import math
 import statistics

@@ -8,8 +8,6 @@ default. The metrics are computed again from the run's facts; a run without a wa
 - Utilisations are integrated during the run. The busiest disk cannot be busy if no disk moves a byte after the warm-up.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 ``PART:CASE`` selects a case of a part that has several, as in ``comparisons:200``.
 """
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 

@@ -1,7 +1,5 @@
 """Calls and coordination: what a call with a deadline costs from end to end, and what a read of Nuwa costs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from time import process_time

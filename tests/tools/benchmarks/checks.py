@@ -1,7 +1,5 @@
 """Processor time of a seed of a check, drawing, building, running and checking included."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 

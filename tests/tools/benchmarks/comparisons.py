@@ -6,8 +6,6 @@ Each case can be named: ``comparisons:200``, ``comparisons:own-policy``, ``compa
 ``0.5.0-200`` and ``0.5.0-2000``. Wall times need two quiet cores.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """What compilation costs a user: first runs with an empty cache, beside later runs and runs that never compile."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -8,8 +8,6 @@ The step is measured with every fact in the list, the machines coloured by a sam
 of a machine open. It jumps far each time, so that most of the page changes.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from pathlib import Path

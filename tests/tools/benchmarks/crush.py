@@ -1,7 +1,5 @@
 """Processor time of CRUSH: all groups of a small and of a large cluster, and the loss of one disk."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 

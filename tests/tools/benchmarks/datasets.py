@@ -1,7 +1,5 @@
 """Datasets of 10^7 chunks on 1,000 servers: placed by each policy, and held by a whole cell."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

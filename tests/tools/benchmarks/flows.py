@@ -1,7 +1,5 @@
 """Flows of the oracle: finish times, CPU time, and the incremental solver against a full solve for each event."""
 
-from __future__ import annotations
-
 import csv
 import gzip
 from collections.abc import Iterator

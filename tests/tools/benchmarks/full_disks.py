@@ -1,7 +1,5 @@
 """Full disks and production request rates in one run of the batched model: a rack is lost and repaired under reads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context

@@ -1,7 +1,5 @@
 """Ten thousand operations of ten clients on one key, checked for linearizability."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from heapq import heappop, heappush

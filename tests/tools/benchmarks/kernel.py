@@ -1,7 +1,5 @@
 """The kernel against stock SimPy and against a bare heap."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from heapq import heapify, heappop, heapreplace

@@ -1,7 +1,5 @@
 """One line of the table of benchmarks, and the yardstick that turns CPU time into a ratio."""
 
-from __future__ import annotations
-
 import gc
 import math
 from collections.abc import Callable, Generator

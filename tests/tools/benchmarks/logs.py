@@ -1,7 +1,5 @@
 """Log files: what a small append costs from end to end, in calls, and whether it costs more in a long file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 from typing import Any

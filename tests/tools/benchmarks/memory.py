@@ -1,7 +1,5 @@
 """Peak resident memory of ``feitian run`` for each further request, from two runs of different lengths."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

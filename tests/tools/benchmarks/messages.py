@@ -1,7 +1,5 @@
 """A million one-hop messages of 100 bytes through the whole network layer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 from typing import Any

@@ -1,7 +1,5 @@
 """Processor time of a chunk transfer in a whole cell, and how that grows with the cluster."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from statistics import mean

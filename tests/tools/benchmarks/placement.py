@@ -1,7 +1,5 @@
 """Processor time of placement decisions of ECS."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from time import process_time

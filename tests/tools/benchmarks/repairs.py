@@ -1,7 +1,5 @@
 """The cost of a batched repair follows its rows, copies and requests: not their weight, and not the rate limit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from time import process_time

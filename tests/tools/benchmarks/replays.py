@@ -1,7 +1,5 @@
 """Replays of real job traces in Fuxi's batched model, with all facts and their digest, but without the metrics."""
 
-from __future__ import annotations
-
 import gc
 import gzip
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The cost of a request in Pangu's batched model, including its draws and its histogram."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 

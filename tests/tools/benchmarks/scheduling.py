@@ -1,7 +1,5 @@
 """Real time of a decision of the FuxiMaster's scheduler, in a full cell with a thousand jobs waiting."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from statistics import median
 from time import process_time, process_time_ns

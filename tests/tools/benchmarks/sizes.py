@@ -1,8 +1,6 @@
 """The cost of a run, which follows what happens in it: the same event in clusters of 100 to 4,000 machines, and minutes
 in which nothing happens."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context

@@ -1,7 +1,5 @@
 """What a study costs beside its runs, what counting placements costs, and the whole of ``feitian assess --quick``."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path

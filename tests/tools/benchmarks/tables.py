@@ -1,7 +1,5 @@
 """Tables: what an operation of YCSB's workload A costs from end to end, in calls, with logs and compactions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from time import process_time
 

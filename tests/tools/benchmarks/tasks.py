@@ -4,8 +4,6 @@ The peers hand out 100,000 tasks to 1,000 hosts with a message each way; SimGrid
 that SimPy takes. Here the same tasks go through a JobMaster, workers that a FuxiMaster grants, calls and capabilities.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Generator, Iterator
 from statistics import median

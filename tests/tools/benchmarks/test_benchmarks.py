@@ -1,7 +1,5 @@
 """The benchmarks can be started as ``make bench`` starts them, without pytest."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Years of failures in the batched model: an iteration beside the fastest known simulator, and one petabyte."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context

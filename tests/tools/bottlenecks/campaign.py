@@ -4,8 +4,6 @@ Every third case is a repair beside heavy traffic. Each miss is written as a sce
 of the planted keys are shown.
 """
 
-from __future__ import annotations
-
 import argparse
 from functools import partial
 from textwrap import indent

@@ -1,7 +1,5 @@
 """Roomy scenarios with a repair, a drain or rebalancing, in both models, and the settings that can bind them."""
 
-from __future__ import annotations
-
 from functools import partial
 from random import Random
 

@@ -1,7 +1,5 @@
 """The table of the families of planted bottlenecks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

@@ -1,7 +1,5 @@
 """Roomy scenarios with a client load or jobs, for each system and model, and the settings that can bind them."""
 
-from __future__ import annotations
-
 from functools import partial
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """Plants a bottleneck: narrows one setting of a roomy scenario until it binds. Only reruns decide that."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The value comes from a preset that the file extends. The same command continues 
 under 90 % of the planted keys are among the first three settings.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

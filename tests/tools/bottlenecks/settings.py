@@ -1,7 +1,5 @@
 """Reads, scales and sets the keys of a scenario in plain data."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A few fixed cases of ``make bottlenecks``."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """Checks that the report of a planted bottleneck shows the planted key."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from tests.support.utilisation import format_utilisation, list_shown_keys

@@ -3,8 +3,6 @@
 The exit code is 1 if a run crashes, stalls, loses a replica, ends unhealthy, or if its throughput collapses.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Sequence
 from functools import partial

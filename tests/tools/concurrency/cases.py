@@ -1,7 +1,5 @@
 """The cases: each closed load, on each configuration that applies to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache

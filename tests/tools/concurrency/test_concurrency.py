@@ -1,7 +1,5 @@
 """A sample of the campaign, and the guard that it leaves out no load."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs a case with more and more clients, and evaluates each run against those with fewer."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

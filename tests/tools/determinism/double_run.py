@@ -7,8 +7,6 @@ nondeterministic difference may never happen again. After a difference within on
 started.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -5,8 +5,6 @@ digests. It writes its event trace into the folder only if the digest is not the
 no files.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -4,8 +4,6 @@
 called at intervals, and schedules calls of :meth:`Ticker.visit`.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import time

@@ -6,8 +6,6 @@ compiled loops. A variation without effect proves nothing, so each process also 
 effect; a variation that cannot take effect on this machine is marked. Another seed must give another digest.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -5,8 +5,6 @@ digests, and observations that show whether a variation (hash seed, CPU features
 hash of a text, numpy's features in use, sums over many values of functions that are known to vary.
 """
 
-from __future__ import annotations
-
 import ctypes
 import json
 import math

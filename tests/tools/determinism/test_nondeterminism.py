@@ -1,7 +1,5 @@
 """Planted nondeterminism is found, in which of the double runs it can be, and located at the planted handler."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.kernel import SECOND

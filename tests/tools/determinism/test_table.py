@@ -1,7 +1,5 @@
 """A variation that did not take effect proves nothing, and says so."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

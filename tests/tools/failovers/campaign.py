@@ -3,8 +3,6 @@
 Each finding is written as a scenario. The exit code is 1 if there are findings.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The checks of a cell. Each takes finished runs and yields what is wrong; :func:`evaluate_cell` makes the runs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 

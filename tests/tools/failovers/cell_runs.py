@@ -1,7 +1,5 @@
 """Runs one cell, and reads from the run what the checks need."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass

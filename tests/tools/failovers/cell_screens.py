@@ -1,7 +1,5 @@
 """What the screen of a cell's run shows, and what its clients saw. The requests are those of ``results.requests``."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 import pandas as pd

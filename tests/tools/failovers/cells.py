@@ -3,8 +3,6 @@
 The roles come from the declarations of the subsystems, and their machines from a run without faults.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Runs a long operation without and with a failover of its master, and compares what it has reached."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

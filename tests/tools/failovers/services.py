@@ -1,7 +1,5 @@
 """Draws long operations of the masters of Dayu, Fuxi, ECS, ACE and ODPS."""
 
-from __future__ import annotations
-
 from random import Random
 
 from feitian_sim.scenario.platform.wiring import Platform, RunResult

@@ -1,7 +1,5 @@
 """Draws long operations of Pangu's master, over placement policies, redundancy, checkpoints and both models."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from random import Random

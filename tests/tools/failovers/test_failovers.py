@@ -1,7 +1,5 @@
 """A sample of ``make failovers``, and a planted fault that it must find."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.pangu.master.group_state import GroupState

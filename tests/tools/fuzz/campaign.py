@@ -3,8 +3,6 @@
 The exit code is 1 if there are findings.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import re

@@ -4,8 +4,6 @@ Subsystems, policies, and the kinds of loads, faults and operations come from th
 what the schema cannot express is written here: names that must exist, and keys of which exactly one is needed.
 """
 
-from __future__ import annotations
-
 import copy
 import csv
 import json

@@ -1,7 +1,5 @@
 """Runs a case through the command's entry point, in this process, and evaluates the oracles."""
 
-from __future__ import annotations
-
 import gc
 import io
 import json

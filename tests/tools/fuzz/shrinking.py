@@ -4,8 +4,6 @@ Hypothesis's own shrinker needs hundreds of runs, each of which is a simulation.
 finding that is only a file.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Iterator
 from dataclasses import replace

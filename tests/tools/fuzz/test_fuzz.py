@@ -1,7 +1,5 @@
 """A few fixed cases of the fuzzer, its earlier findings, and a planted bug for each of its oracles."""
 
-from __future__ import annotations
-
 import gc
 import math
 import signal

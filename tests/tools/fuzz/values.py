@@ -4,8 +4,6 @@ Nothing here lists keys, so a new key is fuzzed as soon as its model declares it
 something else in the scenario, which the schema cannot express: :attr:`Values.references` has those by key.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import cache

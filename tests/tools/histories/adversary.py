@@ -8,8 +8,6 @@ two effects and destroys their disks; and changes the members meanwhile. What is
 ``python -m tests.tools.histories.adversary [TRIALS]`` (default 4,000) runs many.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable
 from typing import Any

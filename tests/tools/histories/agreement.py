@@ -4,8 +4,6 @@
 how many of each kind were legal and illegal. Exit code 1, with the history, where the two disagree.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from collections import Counter

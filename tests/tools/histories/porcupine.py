@@ -4,8 +4,6 @@
 (docs/how-to/get-data.md), and fail without it. The verdicts are those that Porcupine's own tests expect.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

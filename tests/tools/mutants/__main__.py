@@ -5,8 +5,6 @@
 scenario does not fail again, or an invariant finds nothing and has no justification.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Sequence

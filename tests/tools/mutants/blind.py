@@ -7,8 +7,6 @@ The checks were improved once between the two sets.
 ``make mutants`` leaves these bugs out, since no invariant is expected for them.
 """
 
-from __future__ import annotations
-
 import sys
 from itertools import count
 from time import process_time

@@ -1,7 +1,5 @@
 """Planted bugs that are one edit of a function's source text."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import textwrap
@@ -20,8 +18,8 @@ def edit(function: Any, old: str, new: str) -> Plant:
 
     def plant(patch: Patch, hit: Hit) -> None:
         assert source.count(old) == 1, f"{function.__qualname__} has {old!r} {source.count(old)} times"
-        tree = ast.parse(f"from __future__ import annotations\n{source.replace(old, new)}")
-        definition = tree.body[1]
+        tree = ast.parse(source.replace(old, new))
+        definition = tree.body[0]
         assert isinstance(definition, ast.FunctionDef)
         definition.decorator_list = []
         definition.body[:0] = ast.parse("planted_hit()").body

@@ -6,8 +6,6 @@ seeds or 40 CPU seconds. ``Mutant.first_result`` records that hunt. That the che
 less, since they were improved with these bugs in view.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from tests.tools.mutants.table import PUBLISHED

@@ -1,7 +1,5 @@
 """Hunts that start with the seed that has found a bug before."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection
 from pathlib import Path

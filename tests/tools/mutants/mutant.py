@@ -1,7 +1,5 @@
 """A planted bug, and how it is hunted."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """What each invariant is for: the bugs that it finds first every time, and those that nobody else finds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from feitian_sim.experiments.check.run_trial import UNHANDLED

@@ -4,8 +4,6 @@
 the invariant that was violated.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import re

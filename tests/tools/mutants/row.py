@@ -1,7 +1,5 @@
 """What became of one planted bug: hunted from several beginnings, shrunk, replayed."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """All planted bugs, the known bugs that have no mechanism here, and those that no check could detect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from importlib import import_module
 from operator import attrgetter

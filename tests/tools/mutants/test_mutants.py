@@ -1,7 +1,5 @@
 """The cheapest planted bugs are found by the expected invariants, and all still fit the code."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.scenario.invariants import list_invariant_ids

@@ -4,8 +4,6 @@ Each experiment has a folder. What is there is kept, so the same command continu
 measurement. The exit code is 1 if an experiment has failed, and 2 if this machine cannot run it.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """A real Ceph: one monitor and one manager on the hub, and OSDs that keep their objects in memory or in BlueStore."""
 
-from __future__ import annotations
-
 import collections
 import importlib
 import itertools

@@ -1,7 +1,5 @@
 """The disks of the testbed: memory, or hard disks that ``slow_disk.c`` emulates."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """The description of an experiment, from which both the real configuration and the scenario follow."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields
 from typing import Any, NamedTuple
 
@@ -90,7 +88,7 @@ class Experiment:
             if field.name in _CHOICES and value not in _CHOICES[field.name]:
                 raise ValueError(f"{field.name}: expected {', '.join(_CHOICES[field.name])}; found {value!r}")
             minimum = 0 if field.default == 0 else 1
-            if field.type == "int" and not (isinstance(value, int) and value >= minimum):
+            if field.type is int and not (isinstance(value, int) and value >= minimum):
                 raise ValueError(f"{field.name}: expected a whole number of at least {minimum}; found {value!r}")
         if not isinstance(self.rate_per_s, int | float) or self.rate_per_s < 0:
             raise ValueError(f"rate_per_s: expected a number of at least 0; found {self.rate_per_s!r}")

@@ -1,7 +1,5 @@
 """Draws pairs of experiments on storage, which differ in one choice of a planner."""
 
-from __future__ import annotations
-
 import math
 import random
 import statistics

@@ -1,7 +1,5 @@
 """A real HDFS: the NameNode and the clients on the hub, and a DataNode on each host."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Hosts in network namespaces, joined by a bridge over shaped links. No namespace has a route to the outside."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

@@ -3,8 +3,6 @@
 Ceph first prints its map of groups as a line of JSON, and waits for a line of input: the prediction is made in between.
 """
 
-from __future__ import annotations
-
 import bisect
 import json
 import os

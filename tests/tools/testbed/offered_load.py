@@ -1,7 +1,5 @@
 """Draws the requests of a scenario's open load as its first run does, so that the real clients can send the same."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Scores pairs of experiments on storage: the folders ``NAME-a`` and ``NAME-b``."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """PostgreSQL with a standby behind a slow link: its lag, its catch-up after a pause, and synchronous commits."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import random

@@ -4,8 +4,6 @@ First a gauge jumps from 0 to 1 on every target. Then the exporters of half the 
 fall silent. The events are spread over one evaluation interval.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import sys

@@ -1,7 +1,5 @@
 """Experiments on etcd and ZooKeeper: the leader is killed or paused beside writes and a session that is not renewed."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import signal

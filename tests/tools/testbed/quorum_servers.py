@@ -1,7 +1,5 @@
 """Real etcd and ZooKeeper servers in a lab, and the few requests that an experiment sends to them."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import http.client

@@ -1,7 +1,5 @@
 """Compares predictions with measurements, and turns a recording into a validation."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path

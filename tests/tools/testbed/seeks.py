@@ -3,8 +3,6 @@
 The pool has three replicas and a single placement group, so that each disk has one role. A run takes about two minutes.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import os

@@ -1,7 +1,5 @@
 """The description of an experiment on a service, whose results are single values such as the length of an outage."""
 
-from __future__ import annotations
-
 import random
 from abc import ABC, abstractmethod
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The prediction of an experiment on a service, and its comparison with a recording. Both are samples of quantities."""
 
-from __future__ import annotations
-
 import json
 import statistics
 from pathlib import Path

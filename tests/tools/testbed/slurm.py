@@ -1,7 +1,5 @@
 """A real Slurm: the same parallel jobs under strict FCFS, the default backfill cycle and a short one."""
 
-from __future__ import annotations
-
 import math
 import os
 import random

@@ -1,7 +1,5 @@
 """A real standalone Spark: the master and the driver on the hub, and a worker on each host."""
 
-from __future__ import annotations
-
 import os
 import random
 import time

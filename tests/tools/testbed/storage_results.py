@@ -1,7 +1,5 @@
 """The prediction of an experiment on storage, and its comparison with a recording. Both are timelines."""
 
-from __future__ import annotations
-
 import json
 import math
 import shutil

@@ -1,7 +1,5 @@
 """What a measurement needs from a real storage system."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple, Protocol

@@ -1,7 +1,5 @@
 """The systems of the testbed, and the JSON form of their experiments."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from dataclasses import asdict

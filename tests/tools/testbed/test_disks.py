@@ -1,7 +1,5 @@
 """The emulated hard disks say what a machine lacks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

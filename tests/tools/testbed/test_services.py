@@ -1,7 +1,5 @@
 """Experiments on services without their servers."""
 
-from __future__ import annotations
-
 import json
 import random
 from dataclasses import dataclass

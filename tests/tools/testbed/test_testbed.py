@@ -1,7 +1,5 @@
 """The testbed without its servers: descriptions, the order of its steps, and recordings as validations."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

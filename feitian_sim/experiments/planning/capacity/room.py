@@ -6,8 +6,6 @@ limiting losses are repeated, until the fullest disk is at the limit. Listed fil
 them as the data grows (:meth:`.Design.forget_listed_fills`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

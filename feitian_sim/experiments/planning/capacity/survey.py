@@ -1,7 +1,5 @@
 """The survey of a design's layout: balance, copysets, bursts of failures, and the data that a change of size moves."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from dataclasses import replace
 

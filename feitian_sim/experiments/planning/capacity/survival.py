@@ -1,7 +1,5 @@
 """How many units of each level a design can lose at once."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.imported import limit_availability
 from feitian_sim.experiments.planning.model import Survival

@@ -1,10 +1,8 @@
 """``feitian assess``: assesses each variant as a storage design, and puts the designs side by side.
 
-The results folder has ``assessment.json`` with the :class:`..assessment.table.DesignTable`, and ``assessment.csv`` with
+The results folder has ``assessment.json`` with the :class:`..table.table.DesignTable`, and ``assessment.csv`` with
 its cells as a tidy table.
 """
-
-from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence

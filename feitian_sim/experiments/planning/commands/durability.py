@@ -1,13 +1,11 @@
 """A durability study: assesses each variant of a scenario under the same failures and stores the results.
 
-Survival and the chances of a loss come from :mod:`..assessment`, and the nines and the traffic from :mod:`.task`.
+Survival and the chances of a loss come from :mod:`.tasks`, and the nines and the traffic from :mod:`.durability_task`.
 If losses are so frequent that the simulated years give the nines, those years also give the loss in a year.
 
 The results folder has ``durability.json`` with all metrics, ``summary.csv`` with the same data as a tidy table, the
 resolved scenario and a manifest. JSON has no infinity, so an infinite figure or interval bound is written as null.
 """
-
-from __future__ import annotations
 
 import json
 import math

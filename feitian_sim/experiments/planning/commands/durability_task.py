@@ -1,7 +1,5 @@
 """The durability assessment of one variant, as a task that any engine can execute; its result is a JSON file."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import asdict

@@ -4,8 +4,6 @@ There is one task for each design and layout. All can start at once, since no va
 A process keeps today's design from task to task, since the switch to every other design needs it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

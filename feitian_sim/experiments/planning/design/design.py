@@ -1,7 +1,5 @@
 """A design whose data is placed once, for all parts of its assessment."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """What the flags and the stretch mode of an imported Ceph cluster change in its assessment, or withhold from it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Runs of a design with all facts, and with the requests of its loads: for the rows of clients and of growth."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """How many requests the run of an incident simulates. The default budget suits any run."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Describes what the scenario states about a design: its hardware, data, placement, prices and repair throttle."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.experiments.answer.text import describe_cluster, describe_redundancy, name_placement

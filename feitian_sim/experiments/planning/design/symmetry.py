@@ -1,7 +1,5 @@
 """Decides whether the loss of one disk, machine or rack stands for the loss of any other."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.pangu.batched.table.coarse_rows import COARSE_ROWS_PER_DISK

@@ -1,7 +1,5 @@
 """Simulates the loss of single units on one layout, beside the mean of its loads, and classifies how each repair ends."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping
 from copy import copy

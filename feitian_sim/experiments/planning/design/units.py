@@ -1,7 +1,5 @@
 """The units of a level, and which of them are lost to find the mean and the worst of all."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Callable, Collection, Sequence

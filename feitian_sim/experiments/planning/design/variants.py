@@ -1,7 +1,5 @@
 """Loads the designs of ``feitian assess`` from any scenario with a dataset."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

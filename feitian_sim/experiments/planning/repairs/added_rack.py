@@ -1,7 +1,5 @@
 """The rebalancing after a rack is added. A run without load finds how long it takes, and so sizes the run under load."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.observed import (
     list_run_settings,

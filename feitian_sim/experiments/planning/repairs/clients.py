@@ -4,8 +4,6 @@ A run spreads its requests over its length, so the minute before a repair of hou
 the loss is therefore simulated on its own, from the same layout.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ What a machine list names is known by its name. A name that only follows from a 
 nothing: such parts are paired with equal ones in the same place, as many as possible.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Callable, Hashable, Sequence
 from typing import NamedTuple

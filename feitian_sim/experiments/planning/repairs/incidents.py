@@ -1,7 +1,5 @@
 """The repairs after the loss of one disk, machine, rack, power domain or zone."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.experiments.planning.design.design import Design

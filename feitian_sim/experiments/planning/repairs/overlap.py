@@ -4,8 +4,6 @@ Rows list the servers or disks of a chunk or stripe, and -1 is a piece that is g
 a transportation problem, either between the sets of holders or between their patterns.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Satisfying the other design's rule is not enough, because its risks and its capa
 two layouts subtracted chunk by chunk: unless the policy hashes, any chunk may take the place of any other.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """What is most utilised during the worst repair of a design, measured as in any run."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.copy_usage import measure_repair
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.observed import (

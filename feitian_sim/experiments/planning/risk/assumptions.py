@@ -1,7 +1,5 @@
 """Chooses what all designs of one table share. It follows from the file and the command, never from the candidates."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from feitian_sim.experiments.planning.design.design import Design

@@ -4,8 +4,6 @@ The rare-event methods use the layout as placed. Only plain simulation follows t
 data) that repairs create.
 """
 
-from __future__ import annotations
-
 import copy
 import math
 from collections.abc import Callable, Collection, Iterator, Sequence

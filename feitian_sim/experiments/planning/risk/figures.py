@@ -1,7 +1,5 @@
 """Durability metrics: name, unit and definition of each, and how it follows from an assessment."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds why data stays under-replicated in a durability study: the waits of repair, or failure detection."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

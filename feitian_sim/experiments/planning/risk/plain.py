@@ -1,7 +1,5 @@
 """Plain simulation: estimates losses, with confidence intervals, from those seen in simulated runs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Computes individual durability metrics for ``feitian validate``, each by the method requested for it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 

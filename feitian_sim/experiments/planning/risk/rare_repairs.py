@@ -1,10 +1,8 @@
 """Estimates the repairs of failures that are too rare for the simulated runs to sample.
 
-The rate of a source gives the expected number of pieces that it takes, and its probes (:mod:`...durability.waits`) give
+The rate of a source gives the expected number of pieces that it takes, and its probes (:mod:`...risk.waits`) give
 the traffic and the time of the repair of each. Failures are taken one at a time.
 """
-
-from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence

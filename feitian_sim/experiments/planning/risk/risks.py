@@ -1,7 +1,5 @@
 """The chance and the size of a loss of data: in a year of failures, and in one power outage."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Evaluates the requirements and the objective on a table of designs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

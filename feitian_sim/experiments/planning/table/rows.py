@@ -1,7 +1,5 @@
 """Computes the cells of a design's column from its assessments. :mod:`feitian_sim.scenario.design_rows` has the rows."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

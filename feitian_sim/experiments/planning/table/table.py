@@ -1,7 +1,5 @@
 """Designs side by side: the content of ``assessment.json``, from which the screen and the page are made."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Mapping
 from dataclasses import asdict, dataclass

@@ -3,8 +3,6 @@
 A custom policy is a subclass of :class:`FairnessPolicy`, named in the scenario as ``file.py:Class``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

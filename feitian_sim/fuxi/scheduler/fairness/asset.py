@@ -1,7 +1,5 @@
 """The ``asset`` fairness policy: the contender with the smallest sum of resource shares goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field

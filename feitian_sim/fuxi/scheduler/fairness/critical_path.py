@@ -1,7 +1,5 @@
 """The ``critical-path`` fairness policy: the task with the longest path to its job's end goes first."""
 
-from __future__ import annotations
-
 import math
 from typing import ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """The ``drf`` fairness policy: the party with the smallest dominant share goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field

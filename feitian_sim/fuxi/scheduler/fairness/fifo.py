@@ -1,7 +1,5 @@
 """The ``fifo`` fairness policy: the resource request that has waited longest goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from feitian_sim.fuxi.scheduler.fairness.policy import Among, FairnessPolicy, Party

@@ -1,7 +1,5 @@
 """The ``max-min`` fairness policy: the party with the smallest share of one resource goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from pydantic import Field

@@ -5,8 +5,6 @@ compares *parties*: applications, their tasks, users or quota groups. The party 
 keys are equal, the request that has waited longest goes first.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Sequence
 from typing import ClassVar, Literal

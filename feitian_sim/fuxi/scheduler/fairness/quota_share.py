@@ -1,7 +1,5 @@
 """The ``quota-share`` fairness policy: the quota group using the least of its own minimum goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from feitian_sim.fuxi.scheduler.fairness.policy import Among, FairnessPolicy, Party

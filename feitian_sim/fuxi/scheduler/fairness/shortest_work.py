@@ -1,7 +1,5 @@
 """The ``shortest-work`` fairness policy: the job with the least remaining work goes first."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from feitian_sim.fuxi.scheduler.fairness.policy import FairnessPolicy, Party

@@ -3,8 +3,6 @@
 A scenario loads a custom policy as ``file.py:Class``, a subclass of :class:`MachineChoice`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

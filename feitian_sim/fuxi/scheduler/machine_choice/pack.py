@@ -1,7 +1,5 @@
 """The ``pack`` placement policy: chooses the fullest machines first."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.free_index import Shape

@@ -4,8 +4,6 @@ A policy sees machines as bit sets (see :mod:`..free_index`): the machines that 
 free-capacity bucket. It returns one machine and the number of processes to place there at once.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from bisect import bisect_left
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The ``random`` placement policy: chooses any machine with room."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.free_index import Shape

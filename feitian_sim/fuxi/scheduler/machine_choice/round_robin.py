@@ -1,7 +1,5 @@
 """The ``round-robin`` placement policy: cycles through the machines."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

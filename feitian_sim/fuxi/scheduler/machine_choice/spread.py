@@ -1,7 +1,5 @@
 """The ``spread`` placement policy: chooses the emptiest machines first."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.resources import MILLICORES

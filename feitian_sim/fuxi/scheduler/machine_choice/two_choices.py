@@ -1,7 +1,5 @@
 """The ``two-choices`` placement policy: chooses the emptier of two random machines."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

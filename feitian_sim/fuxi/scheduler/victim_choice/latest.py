@@ -1,7 +1,5 @@
 """The ``latest`` preemption policy: preempts the most recently submitted application first."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Victim

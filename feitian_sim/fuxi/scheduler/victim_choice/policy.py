@@ -5,8 +5,6 @@ groups above their minimum quota. The policy only breaks ties between equal prio
 spared if the other victims suffice, and a gang if fewer processes do.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The ``smallest`` preemption policy: preempts the smallest processes first."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Victim

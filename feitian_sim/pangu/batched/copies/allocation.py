@@ -1,7 +1,5 @@
 """Allocates the arrays of the copy loop from the hardware and the settings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

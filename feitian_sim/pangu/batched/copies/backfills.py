@@ -4,8 +4,6 @@ A row's group is found from its disks before the first of them changes. A row th
 stays with the scheduler and is copied as under any other policy, unless it is blocked (:mod:`...blocked_backfills`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Changes to running copies: new speeds of links, new shares of the slots, and aborts."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.copies.failures import NO_TIMEOUT, find_timeout_ns, start_failing

@@ -4,8 +4,6 @@ Such a copy moves nothing, and keeps its slots until it times out. Its group the
 or until that server is declared dead. Its next copy avoids what does not answer.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.slots import get_read_link
 from feitian_sim.pangu.batched.copies.state import FAILING, Copies, Copy, Outage

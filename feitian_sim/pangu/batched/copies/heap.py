@@ -1,7 +1,5 @@
 """The binary heap that orders the running copies by their next event."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import Copies, Copy
 

@@ -6,8 +6,6 @@ being copied wait for a later pass. The rebalancer runs at those intervals at wh
 move, as in the explicit model, so its moves cost far more to simulate than repairs or drains.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cache
 

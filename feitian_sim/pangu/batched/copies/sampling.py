@@ -6,8 +6,6 @@ that is further from the policy's rule than that one. Among the other free serve
 Under a policy with copysets, the copy waits for the planned target itself.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.slots import can_receive, can_send, measure_target_load, shares_rack_slots
 from feitian_sim.pangu.batched.copies.state import BALANCE, MAX_FREED, REPAIR, Copies

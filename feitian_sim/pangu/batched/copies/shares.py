@@ -11,8 +11,6 @@ Zahorjan et al., CACM 25(2), 1982). A single link is the case m = 1.
 A leg is added when its copy is dispatched, so the links run ahead of the loop's clock by ``CopySettings.lead_ns``.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import Leg, Link

@@ -1,7 +1,5 @@
 """The slots of copies, and the choice of a starting copy's sources and disk."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import (
     BALANCE,

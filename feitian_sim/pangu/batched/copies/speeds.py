@@ -1,7 +1,5 @@
 """Keeps the speeds of the copy loop's links in step with the hardware, and adds them up into pools."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.hardware import Network

@@ -4,8 +4,6 @@ Each leg of a copy gets what clients leave of its link on average. But a real co
 at the rate of its slowest link, and clients are busy on each link at other times. So it outlasts its slowest leg.
 """
 
-from __future__ import annotations
-
 import math
 
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown

@@ -5,8 +5,6 @@
 A weighted row stands for many real copies (:mod:`..table.weights`). They run in *rounds* of ``parallel`` at once.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers

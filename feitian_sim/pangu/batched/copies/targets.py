@@ -4,8 +4,6 @@ The policy plans a target for each chunk or stripe of a batch, as if no server w
 when a copy starts (:mod:`.sampling`). A user's policy is called for each copy, which is a hundred times slower.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial

@@ -12,8 +12,6 @@ its rounds at once. Such rows meet each other as real rebuilds do, on a longer s
 rebuilds at once, or has got new legs, *streams* instead: it has the legs of all phases together.
 """
 
-from __future__ import annotations
-
 import math
 
 from feitian_sim.hardware.disk.timing import weigh_stream

@@ -7,8 +7,6 @@ count, since the queues of a closed load cannot grow beyond its clients.
 Each flow takes its share of a disk or link. So a backlog of flows also decides the speed of the copies beside it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

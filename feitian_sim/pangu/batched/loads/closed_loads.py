@@ -1,7 +1,5 @@
 """Starts the clients of a closed load in the request loop, supplies them with requests, and measures their rate."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

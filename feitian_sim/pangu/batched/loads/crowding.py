@@ -9,8 +9,6 @@ Under such a policy, the copies also disagree with the explicit model if closed 
 its share of all its disks while one of them stalls it, but the copies are given all time in which a disk moves no bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

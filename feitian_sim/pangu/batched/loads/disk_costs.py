@@ -4,8 +4,6 @@ The request loop counts only the time and the accesses of each disk, and the byt
 the same mix of accesses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

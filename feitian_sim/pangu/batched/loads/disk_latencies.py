@@ -1,7 +1,5 @@
 """Adds the disk accesses of simulated requests to the counters from which Shennong computes ``disk.latency_s``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Decides when the batched model deletes the files of a write load with ``lifetime`` or ``overwrite_after``."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 

@@ -9,8 +9,6 @@ The requests of one *bin* have the same load and outcome, and nearly the same la
 two cuts, and ended between the same two *edges*. The edges are the cuts and the times at which bins are emitted.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Allocates the arrays of the request loop from the scenario, and enlarges them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

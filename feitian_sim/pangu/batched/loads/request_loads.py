@@ -3,8 +3,6 @@
 Request n of a load takes the n-th draw of each stream, so all variants of a scenario meet the same sequence of requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Samples how far the batched model's running requests have come, so that their bytes count when they move."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

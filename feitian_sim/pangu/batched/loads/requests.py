@@ -13,8 +13,6 @@ The rate of a closed load is not known in advance: each window is sized by the r
 segments start short, and are simulated in full until the load has settled (:mod:`.settling`).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace

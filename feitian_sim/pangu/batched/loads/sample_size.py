@@ -1,7 +1,5 @@
 """Checks that enough requests were simulated for each count, throughput and percentile that a run reports."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 

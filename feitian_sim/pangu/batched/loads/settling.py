@@ -5,8 +5,6 @@ window of weight w stretches that transient w times. While clients gather in a q
 as the change; in the steady state, it is much younger.
 """
 
-from __future__ import annotations
-
 #: A load has settled once the loop's clock has run for this many of its clients' longest cycles.
 _CYCLES = 4
 #: A change that leaves the longest cycle within this factor of that of a steady state has not moved the clients.

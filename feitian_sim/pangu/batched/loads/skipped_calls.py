@@ -4,8 +4,6 @@ A client avoids a server for a while after one call has failed. If it learned on
 each server later by the factor of their weight, and too many requests would wait for a timeout.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel import SECOND, Stream, portable_math

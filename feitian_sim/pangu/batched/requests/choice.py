@@ -1,7 +1,5 @@
 """What clients know of locations and silent servers, and their choice of replicas or fragments."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.state import (
     DEGRADED,

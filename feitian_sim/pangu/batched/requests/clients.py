@@ -3,8 +3,6 @@
 Requests are drawn in advance (:mod:`feitian_sim.pangu.batched.loads.closed_loads`), for whichever client is next.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.requests.state import THINKING, Leg, Traffic

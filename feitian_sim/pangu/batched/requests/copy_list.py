@@ -8,8 +8,6 @@ A piece of at most ``disk_quantum`` is no flow on its disks, but one access in t
 and leaves it when that disk has served it, however long the other takes.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.heap import get_copy_at

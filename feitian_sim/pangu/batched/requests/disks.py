@@ -4,8 +4,6 @@ An access holds its leg until its service starts. The time at which the leg can 
 needs an event only while accesses wait.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.hardware.disk.timing import QUANTILES, compute_reordered_share
 from feitian_sim.hardware.turns import read_bulk_clock_ns

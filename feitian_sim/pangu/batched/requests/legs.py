@@ -1,7 +1,5 @@
 """The life of a leg: its disks position, its bytes move as a flow or in a reply, and a write is synced."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.network.messages import PACKET_BYTES
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.requests.choice import find_location, get_listed_server

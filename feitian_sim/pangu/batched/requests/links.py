@@ -6,8 +6,6 @@ allow its flows, which may make those stale. This converges to the max-min fair 
 control with explicit rate indication", ICC 1995), and costs nothing on links with spare capacity.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
 from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import limit_segment_bytes

@@ -8,8 +8,6 @@ With ``via_primary``, a write and a striped read take two stages in each step. O
 between the client and the primary, and one leg for each piece between the primary and its disk.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.requests.choice import (

@@ -4,8 +4,6 @@ Each reply of the master waits until all earlier records are durable on a majori
 first disk, which also holds chunks. Records that arrive during a sync share the next one.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.disks import queue_sync, release

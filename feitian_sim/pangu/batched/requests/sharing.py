@@ -4,8 +4,6 @@ Bulk transfers are the flows of clients and the copies of repairs and moves. Onl
 copies allows for the mean load of clients.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.sharing import BURST_BYTES, SPARE_PIECES
 from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import (

@@ -4,8 +4,6 @@ The request loop computes the end of an access or a message when it starts. With
 Each ``ratios`` array holds the new time of a unit of work over the old one.
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware.turns import rescale_time, rescale_turns
 from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Floats

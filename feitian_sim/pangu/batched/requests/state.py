@@ -3,8 +3,6 @@
 Rates are in bytes per nanosecond.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers

@@ -1,7 +1,5 @@
 """The event queue of the request loop, and the timeouts and backoffs of requests."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import compiled, inlined, unsigned
 from feitian_sim.pangu.batched.requests.state import BLOCKED, NEVER, Arrival, Leg, Progress, Request, Traffic
 

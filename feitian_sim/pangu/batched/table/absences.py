@@ -3,8 +3,6 @@
 The table has one place for each piece, so a repair makes it forget the piece on the dead server. That one is kept here.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.pangu.batched.arrays import Ints, Numbers

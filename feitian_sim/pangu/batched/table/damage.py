@@ -4,8 +4,6 @@ Loss statistics count a damaged replica or fragment as destroyed immediately. Th
 the scrubber reaches it, when its disk fails, or when its chunk or stripe is repaired for another reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

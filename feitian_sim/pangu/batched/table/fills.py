@@ -4,8 +4,6 @@ They differ for three reasons. Weighted rows have more sampling noise than the c
 may have several pools, of which the table only has the largest. And it may have been taken during a backfill.
 """
 
-from __future__ import annotations
-
 import math
 from functools import cached_property
 

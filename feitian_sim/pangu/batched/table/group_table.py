@@ -5,8 +5,6 @@ and a 16-byte record with its disks, length, state and queueing time. Reading a 
 accesses dominate a large run's time. Stale index entries are removed only when their disk's index is next read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from copy import copy
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Loops that put pieces on disks, and keep the index of the groups on each disk."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch

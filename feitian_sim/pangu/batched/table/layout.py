@@ -4,8 +4,6 @@ Files are generated and placed with the same random streams as in the explicit (
 fits in one batch gets the same disks in both models. The namespace is not stored, only the number of files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import deepcopy
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Finds out whether weighted rows may have missed or enlarged a loss of data, which a run counts in whole rows."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.pangu.batched.arrays import Numbers

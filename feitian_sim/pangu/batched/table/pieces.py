@@ -1,7 +1,5 @@
 """Helpers that all loops share: the state of a group's pieces, and the rules of :mod:`feitian_sim.pangu.redundancy`."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.arrays import Numbers
 from feitian_sim.pangu.batched.table.state import DEAD, IDLE, PLACE_BITS, SILENT, Table

@@ -8,8 +8,6 @@ What a repair adds while its copies have no choice of targets is no noise, howev
 disks allow. One that lags gets more of the new files, which slow its copies further, so the lag must remain visible.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -12,8 +12,6 @@ With placement groups of disks, each group has a few rows, whose copies would al
 piece on the same disk. Only the loss of one disk is split, since a machine has a part in too many groups.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, auto
 from itertools import pairwise

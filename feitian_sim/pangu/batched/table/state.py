@@ -1,7 +1,5 @@
 """The arrays of the table, as the compiled loops use them, and the states of its disks and groups."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Loops over groups of the table: losses, availability and repair queues."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.jit.compiled import compiled, prefetch
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table.index_loops import put_piece, take_piece

@@ -8,13 +8,11 @@ does a group that is damaged. Four effects of the coarser rows are corrected:
 - A few rows cannot fill the copy slots that their real groups would, at the end of a repair or in all of it. A row then
   takes its share of the free slots, and runs that many of its copies at once (:mod:`..copies.slots`). Under a policy
   without fixed groups these use all disks and NICs of its racks. Every link carries all their bytes.
-- The few groups that are closest to a loss are repaired sooner than a row (:mod:`..durability.probe_rows`).
-- Real groups are lost in more, and smaller, incidents than rows (:mod:`..durability.incidents`).
+- The few groups that are closest to a loss are repaired sooner than a row (:mod:`...risk.probe_rows`).
+- Real groups are lost in more, and smaller, incidents than rows (:mod:`...risk.incidents`).
 
 The last two only apply to ``feitian durability``. A plain run warns where they matter.
 """
-
-from __future__ import annotations
 
 import math
 from collections.abc import Collection

@@ -10,8 +10,6 @@ deleted only to keep a long run from filling the disks, they continue to count. 
 deletes as much old data as it writes, from all servers in proportion to their capacity.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

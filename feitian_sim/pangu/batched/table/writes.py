@@ -1,7 +1,5 @@
 """Adds written files to the group table. Their servers are drawn in batches by the policy's ``place_many``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -21,8 +21,6 @@ Changes of the map are logged (:mod:`..group_state`), so a new master continues 
 A *row* is a replicated chunk, or a stripe. In a cell with a code, only stripes have groups.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple

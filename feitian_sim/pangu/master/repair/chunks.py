@@ -1,7 +1,5 @@
 """What repair reads about a chunk, whether it is replicated or a piece of a stripe."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

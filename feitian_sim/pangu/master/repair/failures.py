@@ -4,8 +4,6 @@ Either the source or the target may be at fault, and a flapping server would be 
 next clone of the chunk tries other servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from feitian_sim.pangu.master.repair.slots import Clone

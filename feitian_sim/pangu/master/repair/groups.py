@@ -4,8 +4,6 @@ A reader who follows an ordinary repair can skip every call on ``repair.groups``
 :mod:`.backfills` implements them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The decisions of repair, which ``components.repair_planner`` can replace."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from feitian_sim.kernel import Stream

@@ -13,8 +13,6 @@
    returns to the front when a server joins, comes back or gains space.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator

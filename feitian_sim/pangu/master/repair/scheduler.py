@@ -12,8 +12,6 @@ A replica is copied from one source. A piece of a stripe is rebuilt from several
 separately, destroyed ones first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, auto
 from itertools import islice

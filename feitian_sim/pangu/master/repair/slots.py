@@ -1,7 +1,5 @@
 """The running clones. Until its result arrives, each occupies a slot of its sources, its target and the cluster."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

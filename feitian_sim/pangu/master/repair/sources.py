@@ -8,8 +8,6 @@ A rebuild takes a slot on every server that it reads from. While it waits for th
 urgent repairs, which would starve it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

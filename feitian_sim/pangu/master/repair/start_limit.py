@@ -1,7 +1,5 @@
 """The limit on the copies that a master starts in one interval (``pangu.repair.starts_per_server``)."""
 
-from __future__ import annotations
-
 
 class StartLimit:
     """Counts the starts in each interval of ``every_ns``. What an interval leaves unused is lost."""

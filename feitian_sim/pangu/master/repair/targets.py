@@ -8,8 +8,6 @@
    legal target rather than take an illegal one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial

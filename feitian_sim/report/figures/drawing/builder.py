@@ -5,8 +5,6 @@ table rows, so the CSV file beside a figure has exactly the figure's data. Legen
 the same in every figure.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 Whatever depends on the view is computed when the axes are drawn, so it also holds in the caller's own figure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from textwrap import fill
 from typing import Any

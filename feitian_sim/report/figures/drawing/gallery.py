@@ -1,7 +1,5 @@
 """All figures of one results folder, drawn once for both the files and the HTML page."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain

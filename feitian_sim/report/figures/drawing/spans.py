@@ -5,8 +5,6 @@ differ in colour. Many faults are ticks. Names stand outside the panels, and no 
 crosses a line.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace

@@ -6,8 +6,6 @@ a dash pattern of its own, so that lines differ in a grey print, too. No date an
 drawing the same results twice gives the same bytes in SVG, PDF and PNG.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The time axis of a figure: its unit, its range, and the faults and states that are marked on it."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from matplotlib.ticker import MaxNLocator

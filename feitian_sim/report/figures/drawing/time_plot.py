@@ -3,8 +3,6 @@
 Times are in seconds, and values in base units (seconds, bytes, ratios), as in the figure's CSV file.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Literal

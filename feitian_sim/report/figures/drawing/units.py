@@ -4,8 +4,6 @@ Bytes are decimal (1 MB = 10^6 B), as in network and disk rates. Times on the x 
 simulation.
 """
 
-from __future__ import annotations
-
 import math
 from contextvars import ContextVar
 from typing import NamedTuple

@@ -4,8 +4,6 @@
 add a figure, add a file here, an entry in :data:`FIGURES`, and its name in :data:`SUBJECTS`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import wraps
 from types import MappingProxyType

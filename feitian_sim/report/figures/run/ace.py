@@ -1,7 +1,5 @@
 """Figure ``pages``: the instances of web applications over time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import cycle
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Figure ``alarms``: the alarms of each rule over time, and below them the faults that happened."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Figure ``attempts``: the attack attempts of a compromised machine, by rejection reason."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData

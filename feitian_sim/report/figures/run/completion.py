@@ -1,7 +1,5 @@
 """Figure ``completion``: distributions of job completion time and slowdown (time / critical path)."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.experiments.results.job_times import measure_job_durations

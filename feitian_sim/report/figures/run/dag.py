@@ -1,7 +1,5 @@
 """Figure ``job-dag``: the tasks of one job in layers by depth, with its critical path; readable up to 200 tasks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import pairwise
 

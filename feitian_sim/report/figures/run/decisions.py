@@ -1,7 +1,5 @@
 """Figure ``decisions``: the FuxiMaster's scheduling decisions, their rate and their latency."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

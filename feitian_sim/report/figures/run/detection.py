@@ -1,7 +1,5 @@
 """Figure ``detection``: alarm recall, precision, time to detect and false alarms, by kind of fault."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass

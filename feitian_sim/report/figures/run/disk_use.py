@@ -1,7 +1,5 @@
 """Figure ``disk-use``: each machine's disk use before and after a run, showing how evenly data is spread."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Figure ``instances``: ECS host use, capacity sold, VM outages and rejected VM requests over time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

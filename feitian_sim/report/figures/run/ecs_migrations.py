@@ -1,7 +1,5 @@
 """Figure ``migrations``: memory left to pre-copy over time, and duration and downtime of live migrations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

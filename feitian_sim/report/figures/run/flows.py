@@ -1,7 +1,5 @@
 """Figure ``flows``: distribution of the flow completion times of a replayed flow trace."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData

@@ -1,7 +1,5 @@
 """Figure ``job-gantt``: one job's task instances by machine, with retries, backup attempts and kills."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

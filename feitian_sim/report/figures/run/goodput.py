@@ -1,7 +1,5 @@
 """Figure ``goodput``: answers, failures and attempts over time, for services whose requests failed or were retried."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Data of one job for figures: its tasks, edges and attempts, and the choice of the job to show."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

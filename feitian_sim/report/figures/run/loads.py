@@ -1,7 +1,5 @@
 """Draws the figures of studies for a run, which is a study of one variant beside its fault-free baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path

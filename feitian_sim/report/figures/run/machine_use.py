@@ -1,7 +1,5 @@
 """Figure ``machine-use``: utilisation of CPU cores, memory, GPUs, disks and NIC, by kind of machine."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

@@ -1,7 +1,5 @@
 """Figure ``queries``: the queries of ODPS that run and wait over time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -1,7 +1,5 @@
 """Figure ``objects``: the bytes that OSS stores over time."""
 
-from __future__ import annotations
-
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style

@@ -1,7 +1,5 @@
 """Figure ``power``: the power of machines, disks and switches over time."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series, compute_edges

@@ -1,7 +1,5 @@
 """Figure ``quota``: each quota group's actual and guaranteed resource share over time."""
 
-from __future__ import annotations
-
 import numpy as np
 from matplotlib.lines import Line2D
 

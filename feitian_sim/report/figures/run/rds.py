@@ -1,7 +1,5 @@
 """Figure ``databases``: the replication lag of read replicas over time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import select_rows

@@ -1,7 +1,5 @@
 """Figure ``recovery``: the systems' states, Pangu's repair, and the workloads' throughput and latency over time."""
 
-from __future__ import annotations
-
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.run_data import RunData

@@ -1,7 +1,5 @@
 """Figure ``redundancy``: the number of chunks missing one, two or more replicas, over time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.report.data.redundancy_levels import THINNED, RedundancyLevels, trace_redundancy

@@ -1,7 +1,5 @@
 """Figure ``repair``: the replicas that wait to be restored; and the panel of repair throughput."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

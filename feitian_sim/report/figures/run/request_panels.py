@@ -3,8 +3,6 @@
 The dots follow the latency plots of Jepsen. Several runs or variants would hide each other, and get percentiles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Figure ``resources``: the share of each Fuxi resource requested, granted, held and used, over time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

@@ -1,7 +1,5 @@
 """Figure ``rollout``: the versions that each module's processes run over time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any

@@ -1,7 +1,5 @@
 """Figure ``service``: the partitions of services on Fuxi, such as OTS, over time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables

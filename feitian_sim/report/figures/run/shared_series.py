@@ -1,7 +1,5 @@
 """Series that several figures share: time windows, and sampled values."""
 
-from __future__ import annotations
-
 from feitian_sim.report.data.byte_rates import align_to_samples
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import (

@@ -3,8 +3,6 @@
 Unlike a mean of percentiles, this also works where a run has only one value, such as the time of one election.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

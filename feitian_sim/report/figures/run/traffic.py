@@ -1,7 +1,5 @@
 """Figure ``traffic``: traffic by link class: NICs, rack uplinks, the core network and disks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Figure ``waiting``: the tail distribution of the time that requests wait for a CPU core."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData

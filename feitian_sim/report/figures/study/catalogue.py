@@ -1,7 +1,5 @@
 """The figures of sweeps and comparisons by name, for their reports and for Python."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from itertools import combinations
 from pathlib import Path

@@ -3,8 +3,6 @@
 They are drawn from the files in the comparison's folder: ``comparison.json`` and the facts of each run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from pathlib import Path

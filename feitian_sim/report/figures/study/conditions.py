@@ -1,7 +1,5 @@
 """The figures of a comparison that have a panel for each condition: recovery, and the fill of the disks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from textwrap import fill

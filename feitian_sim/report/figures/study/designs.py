@@ -1,7 +1,5 @@
 """The figures of a table of designs: the data against the capacities, the recovery, and the risk of power outages."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import cycle

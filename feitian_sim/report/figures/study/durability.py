@@ -3,8 +3,6 @@
 The figures show the Pareto front and compare the three estimation methods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ A line is the mean over the runs of a variant, and its band the 95 % interval of
 distribution is averaged percentile by percentile, so it passes through the p50 and p99 of the tables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import wraps

@@ -1,7 +1,5 @@
 """Figure ``recovery`` of a study: the states of the systems, Pangu's repair and the workloads' throughput, by variant."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS

@@ -4,8 +4,6 @@ It reads a sweep's summary and its resolved scenario. The ideal line scales the 
 proportion to the number of servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

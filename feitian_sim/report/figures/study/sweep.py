@@ -5,8 +5,6 @@ and the failures, the rate and the p99 of each workload. They are lines over a k
 a bar for each variant.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

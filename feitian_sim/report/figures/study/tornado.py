@@ -1,7 +1,5 @@
 """The tornado plot of a sensitivity study: how far the metric moves if a setting is halved or doubled."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -9,8 +9,6 @@ Source: horizontal pod autoscaler of Kubernetes, "Algorithm details". Scale-out 
 each step; here steps have any size and are ``cool_down_out`` apart.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ An instance's record is made durable before the instance is requested from ECS, 
 name. After a failover, the next control server therefore reuses the same instance and never creates a duplicate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any, Protocol
 

@@ -5,8 +5,6 @@ ends. The routers' reports are kept in memory only: an instance is *healthy* if 
 *available* when it has been healthy for a while.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

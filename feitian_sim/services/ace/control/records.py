@@ -3,8 +3,6 @@
 Records are immutable: each change creates a new record.
 """
 
-from __future__ import annotations
-
 from dataclasses import fields, replace
 from operator import attrgetter
 from typing import Any

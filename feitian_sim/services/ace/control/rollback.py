@@ -4,8 +4,6 @@ A release rolls back if its error rate exceeds that of the last good version by 
 deadline. :mod:`.reconciler` executes the decision.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

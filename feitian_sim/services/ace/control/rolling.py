@@ -7,8 +7,6 @@ adds missing instances and removes surplus ones.
 Source: Deployment of Kubernetes with maxUnavailable 0.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The ACE control server process, across its restarts. Once elected, it reads the records and serves."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Configuration of the web load: visits of users to an application."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """Invalid requests to ACE. They must not change the served version of an application without releases."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from dataclasses import replace
 from typing import Any

@@ -5,8 +5,6 @@ continues the visit whose think time ended first, or starts a visit if all users
 each client makes one visit after the other. A user who gets an error continues with the next page.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from heapq import heappop, heappush
 from itertools import accumulate, count

@@ -1,7 +1,5 @@
 """Health of an instance as seen by one router, from consecutive checks and rejected requests. Pure."""
 
-from __future__ import annotations
-
 from feitian_sim.services.ace.config import HealthConfig
 
 

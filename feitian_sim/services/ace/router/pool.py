@@ -8,8 +8,6 @@ With zones, ``least-outstanding`` prefers the router's zone, unless its instance
 elsewhere has fewer. Source: zone-aware routing of Envoy, which also spills over when the local zone lacks capacity.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

@@ -5,8 +5,6 @@ can serve without a control server. It reports to the control server periodicall
 health changes.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial

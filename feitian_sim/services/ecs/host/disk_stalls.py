@@ -1,7 +1,5 @@
 """Detection of disk stalls: VM disk operations that take far longer than on any healthy disk."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.services.ecs.facts import DiskStalled
 

@@ -3,8 +3,6 @@
 A live migration transfers the guest: the instance's process, vCPUs, memory and disks resume on the target.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import count
 from typing import Any

@@ -5,8 +5,6 @@ pages (Clark and others, "Live migration of virtual machines", NSDI 2005, sectio
 copied once, so a steady writer never has more dirty pages than its working set. No events occur outside a copy.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import SECOND, Simulation
 
 

@@ -9,8 +9,6 @@ With auto-converge, an instance that writes too much is slowed down in steps, by
 ``migration_trigger_throttle`` (migration/ram.c).
 """
 
-from __future__ import annotations
-
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.network.network import Network
 from feitian_sim.kernel import SECOND, Simulation, Steps

@@ -7,8 +7,6 @@ computations of one instance split its share evenly.
 An instance may also have a steady background CPU load, which never ends and needs no events.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Configuration of the ``ecs-instances`` load: users create VMs, use them for a while, and delete them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 

@@ -1,7 +1,5 @@
 """Finds the user-defined classes that ECS loads refer to; see ``LoadKind.classes``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.job.program import is_reference

@@ -1,7 +1,5 @@
 """ECS loads that create VMs, modify them now and then, and delete each at the end of its lifetime."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from contextlib import suppress
 from itertools import accumulate

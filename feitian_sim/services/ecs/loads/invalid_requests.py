@@ -3,8 +3,6 @@
 The requests that exceed the quota or every host's capacity are sent only if the scenario defines a large enough flavour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 No service takes part and no simulated time passes: only the placement decisions of the ECS master are made.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from heapq import heappop, heappush

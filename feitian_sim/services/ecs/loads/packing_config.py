@@ -1,7 +1,5 @@
 """Configuration of ``instance-packing``: a trace's requests for instances are placed on hosts, without any service."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator

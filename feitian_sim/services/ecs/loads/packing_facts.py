@@ -1,7 +1,5 @@
 """Facts of ``instance-packing`` loads."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

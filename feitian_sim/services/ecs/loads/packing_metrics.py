@@ -1,7 +1,5 @@
 """Metrics of ``instance-packing`` loads, computed from host utilisation at the end of each load."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

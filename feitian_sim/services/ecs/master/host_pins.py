@@ -1,7 +1,5 @@
 """Keeps a machine a host while instances are pinned to it, by pinning its workers in Fuxi."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ A host is dead when its heartbeats time out (:class:`~feitian_sim.runtime.failur
 host table are never removed: a host that returns gets its old row.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field

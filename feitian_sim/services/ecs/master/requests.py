@@ -1,7 +1,5 @@
 """The master's handling of users' VM requests: validation, quotas and execution."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial

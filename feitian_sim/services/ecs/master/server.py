@@ -3,8 +3,6 @@
 The elected master takes over the record log, reads it, and then serves requests.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each built-in policy has its own file and is listed in ``POLICIES``. A user-defi
 :class:`HostPolicy`, named as ``file.py:Class`` and loaded by the scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any

@@ -1,7 +1,5 @@
 """``best-fit``: the fullest host that has room."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask

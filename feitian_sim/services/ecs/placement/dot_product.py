@@ -1,7 +1,5 @@
 """``dot-product``: chooses the host with the least free capacity in the resources needed most."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask

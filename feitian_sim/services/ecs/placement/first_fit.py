@@ -1,7 +1,5 @@
 """``first-fit``: the first host that has room."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask

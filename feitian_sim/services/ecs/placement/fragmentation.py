@@ -1,7 +1,5 @@
 """``fragmentation``: chooses the host where the instance strands the fewest free GPUs (FGD)."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

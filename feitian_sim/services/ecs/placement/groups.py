@@ -1,7 +1,5 @@
 """Placement groups: instances that must not share a host or a rack, or are spread over zones and racks. Pure."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from feitian_sim.kernel import record

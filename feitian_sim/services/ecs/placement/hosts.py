@@ -4,8 +4,6 @@ vCPUs may be oversubscribed; memory and GPUs never are. The GPUs of a host are t
 request must fit on one GPU. All amounts are integers, in arrays with a column for each host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from typing import Any, cast
 

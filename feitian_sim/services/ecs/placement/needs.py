@@ -1,7 +1,5 @@
 """Resource needs of instances, and the distribution of typical requests. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

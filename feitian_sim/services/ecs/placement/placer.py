@@ -1,7 +1,5 @@
 """The placer: chooses a host for an instance and allocates its resources there, in one step. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.kernel import Stream, record

@@ -1,7 +1,5 @@
 """The interface of host policies, which choose the host for an instance."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """``random``: chooses a random host among those that have room."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import numpy as np

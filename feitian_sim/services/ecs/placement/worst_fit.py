@@ -1,7 +1,5 @@
 """``worst-fit``: the emptiest host."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from feitian_sim.services.ecs.placement.hosts import HostTable, Mask

@@ -1,7 +1,5 @@
 """Configuration of the ODPS load: SQL from a file or the scenario, run round-robin or in random order."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """Finds the user-defined classes that ODPS loads refer to; see ``LoadKind.classes``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from feitian_sim.runtime.custom_classes import Named

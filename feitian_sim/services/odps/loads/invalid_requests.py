@@ -1,7 +1,5 @@
 """Invalid requests to ODPS. The fixture is a table with one empty partition and a statistics-only table."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """ODPS load: clients that run SQL statements and record the first result of each."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator, Iterator
 from typing import Any

@@ -5,8 +5,6 @@ expanded. Types are annotated as far as sqlglot can infer them, and functions ar
 plain list or explicit grouping sets. LIMIT has a unique result, because the output columns break ties.
 """
 
-from __future__ import annotations
-
 from itertools import chain, product
 from math import prod
 from typing import TYPE_CHECKING, Any

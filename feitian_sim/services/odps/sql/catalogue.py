@@ -1,7 +1,5 @@
 """What the compiler knows of tables: columns, partitions, statistics."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType

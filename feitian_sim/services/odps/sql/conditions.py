@@ -1,7 +1,5 @@
 """Helpers that analyse SQL conditions: their conjuncts, their join keys, and the relations that they use."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import TYPE_CHECKING
 

@@ -15,8 +15,6 @@ the result is correct:
 Anything else is computed on one instance, which receives all rows of the tables.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

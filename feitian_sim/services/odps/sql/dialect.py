@@ -1,7 +1,5 @@
 """The MaxCompute SQL dialect: Hive's dialect with extensions, and the list of supported functions."""
 
-from __future__ import annotations
-
 from sys import maxsize
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The engine that runs a stage: DuckDB with one thread over tables in memory."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from functools import cache, lru_cache
 from math import isfinite

@@ -1,7 +1,5 @@
 """Errors of SQL texts: each has the position in the text, what is wrong, and the nearest valid name."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 from typing import TYPE_CHECKING
 

@@ -3,8 +3,6 @@
 Source: Selinger and others, Access Path Selection in a Relational Database Management System, SIGMOD 1979, table 1.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import lru_cache
 from math import ceil, floor, inf, prod

@@ -5,8 +5,6 @@ Each entry is covered by a test that states the right value. Sources: MaxCompute
 functions.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from sqlglot import exp

@@ -3,8 +3,6 @@
 Aggregation has two phases where possible: partial values are computed locally, and merged after the shuffle.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Joins: in which order, and whether the smaller side is broadcast or both sides are shuffled by the keys."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 from functools import partial

@@ -4,8 +4,6 @@ The planner records both an estimate of these rows and a query that counts them.
 estimate, and real rows are counted, so both pay for the same operators.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal

@@ -4,8 +4,6 @@ The hash depends on values alone, not on their types, the machine, or a library 
 partition, as do a date and its midnight timestamp. All NULLs go to one partition.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Query planning: splits a query into stages, and determines their column types and estimated sizes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Rewrites of join conditions that let filters reach the scans, where they prune partitions."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sqlglot import exp

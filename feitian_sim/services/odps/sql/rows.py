@@ -5,8 +5,6 @@ In this module, a *name* is an expression of the user's query, such as `lineitem
 the names stay the same.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ are independent (Selinger et al., SIGMOD 1979). Synthetic keys are hashed like r
 keys, some instances therefore get several and others none. Both sides of a join put key ``n`` on the same instance.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from itertools import product

@@ -12,8 +12,6 @@ Both rename the columns. An *expression* is always written as in the user's quer
 the names of their columns.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The plan of a query: stages that run as the tasks of a job, and how rows move between them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

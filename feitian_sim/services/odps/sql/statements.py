@@ -1,7 +1,5 @@
 """Statements of a script: parsed, and checked against the existing tables."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ sqlglot parses the union of many dialects. Whatever is not listed here fails the
 ignored, also one that a later version of sqlglot adds. Functions are listed by name in :mod:`.dialect`.
 """
 
-from __future__ import annotations
-
 import re
 from math import isfinite
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Conversions between MaxCompute type names, engine (DuckDB) type names and in-memory Arrow types."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pyarrow as pa

@@ -1,7 +1,5 @@
 """Configuration of OSS loads: object requests from a weighted operation mix or a replayed trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Literal

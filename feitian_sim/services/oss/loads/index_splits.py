@@ -4,8 +4,6 @@ Each load's requests are sampled, including those for objects that do not exist 
 worker of OTS gets an equal share of each load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from feitian_sim.kernel import Simulation

@@ -4,8 +4,6 @@ The fixture is a bucket with two objects and an unfinished upload of two small p
 first object is written, and that object is then deleted. So it has one unversioned version and a delete marker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 

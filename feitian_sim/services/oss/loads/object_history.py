@@ -4,8 +4,6 @@ Each write has unique content, so a read shows which write it observed, and whet
 timed out may have taken effect, or may do so later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import partial
 from typing import Any

@@ -10,8 +10,6 @@ and DELETE deletes. The object name is the path without the leading slash. Rows 
 dropped.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The value that each operation wrote or read is emitted for the consistency check
 of its content, which the client computes from the bytes that it received. A missing object has no value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from functools import partial
 from typing import Any

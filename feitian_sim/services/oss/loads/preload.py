@@ -4,8 +4,6 @@ Pangu places its preloaded files when it is built, before the services and loads
 index rows and the sizes of all their files are worked out first, and passed to the builders of the three cells.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

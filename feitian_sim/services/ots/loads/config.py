@@ -7,8 +7,6 @@ when the scenario is read; a file is read when the load is set up.
 ``table-history``, the load for the history checker, is also configured here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Facts emitted by YCSB loads."""
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Fact, fact
 
 

@@ -1,7 +1,5 @@
 """Invalid requests to OTS. The fixture is a table with one row."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 

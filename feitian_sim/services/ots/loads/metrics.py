@@ -1,7 +1,5 @@
 """YCSB metrics: availability, latency and throughput, excluding the phase that populates the table."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

@@ -3,8 +3,6 @@
 Source: Client, CoreWorkload and workloads/workload_template of YCSB.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from difflib import get_close_matches

@@ -8,8 +8,6 @@ over the table. *latest*: the newest record has rank 1, the previous record rank
 Source: ScrambledZipfianGenerator, SkewedLatestGenerator and CoreWorkload of YCSB 0.17.
 """
 
-from __future__ import annotations
-
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.services.ots.loads.config import Distribution
 from feitian_sim.services.ots.records import compute_fnv_hash

@@ -4,8 +4,6 @@ Each write stores a unique value and a large filler column tagged with that valu
 operation that timed out may have taken effect, or may do so later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable
 from functools import partial
 from typing import Any

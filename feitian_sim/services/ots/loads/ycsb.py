@@ -11,8 +11,6 @@ The data that each operation wrote or read is emitted for checkers, as in a hist
 values, joined by spaces. The value of each write has a unique tag.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
 from functools import partial

@@ -4,8 +4,6 @@ On a cache miss the block is read from Pangu, and its rows come from the data th
 requests for the same block share one read.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import Any

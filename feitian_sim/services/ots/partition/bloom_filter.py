@@ -5,8 +5,6 @@ There are no false negatives. The false positive rate is (1 - e^(-k/b))^k, with 
 and Mitzenmacher, "Less hashing, same performance", ESA 2006).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from hashlib import blake2b
 

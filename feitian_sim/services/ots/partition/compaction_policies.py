@@ -6,8 +6,6 @@ With ``tiered``, a byte is written once per level, at the cost of slower reads a
 SIGMOD 2017, sec. 2).
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from bisect import bisect_left, bisect_right
 from collections.abc import Mapping, Sequence

@@ -6,8 +6,6 @@ the new file is committed, the log before the roll is deleted. *Major* compactio
 is too large.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from itertools import pairwise

@@ -10,8 +10,6 @@ whose outcome it has forgotten. It rejects an unknown request that is not newer.
 but no second execution.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import takewhile
 

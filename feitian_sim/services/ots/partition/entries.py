@@ -5,8 +5,6 @@ stored size and its cells. Most entries that a request needs are in memory, and 
 another file. An entry is therefore encoded when it is first written, and decoded when its cells are first needed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import cast
 

@@ -4,8 +4,6 @@ They take no memory, and reading them causes a disk read. Their files are laid o
 with a fixed number of rows, and an index that can be computed. A compaction rewrites them as ordinary sorted files.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Memtable: the newest entries of a partition, in memory."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Iterator
 

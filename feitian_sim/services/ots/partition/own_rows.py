@@ -3,8 +3,6 @@
 Clients group rows by partition. If their partition map predates a split, a request has rows of both halves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

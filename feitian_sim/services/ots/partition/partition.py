@@ -4,8 +4,6 @@ A request executes atomically. If it needs blocks that are not in memory, they a
 executes on the partition's state at that later time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Sequence

@@ -5,8 +5,6 @@ partition takes zero-copy snapshots of its parents' files, and sees only its own
 committed, every load attempt starts from scratch, so a crash at any time is safe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from dataclasses import replace

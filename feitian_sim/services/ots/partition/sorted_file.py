@@ -5,8 +5,6 @@ the offset of each block, and a bloom filter. The index is the last record; it i
 stays in memory.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from typing import Protocol, cast

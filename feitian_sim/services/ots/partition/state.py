@@ -1,7 +1,5 @@
 """Committed state of a partition: the list of its files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgpack

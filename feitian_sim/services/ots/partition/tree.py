@@ -5,8 +5,6 @@ The caller reads them and retries on the partition's state at that time. Each an
 is locked or retained for readers.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from itertools import groupby

@@ -5,8 +5,6 @@ the log, including those in flight, which readers do not see yet. A reply that d
 since that write may still be lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 

@@ -4,8 +4,6 @@ A changed (dirty) page is written when its room is needed, or by a checkpoint, a
 changes are durable (write-ahead logging).
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Generator
 from typing import Any

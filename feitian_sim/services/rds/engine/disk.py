@@ -3,8 +3,6 @@
 A deposed primary restarts from its disks, as after a crash. The old incarnation's in-flight I/O must end first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from typing import Any
 

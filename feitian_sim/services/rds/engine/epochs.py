@@ -4,8 +4,6 @@ Each primary writes its records under its own epoch. Two logs are identical as f
 writes only one record per LSN.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 #: An epoch and the number of its first record.

@@ -4,8 +4,6 @@ Everything here is computed on pages in memory. If one is missing, :class:`PageM
 changed; the caller reads the page and retries. Empty leaves are removed from the index. Their pages are not reused.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from typing import Any

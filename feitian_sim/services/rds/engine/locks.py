@@ -4,8 +4,6 @@ A conflicting request queues behind earlier ones. A cycle in the wait-for graph 
 transaction in it with the fewest rows written is the victim, as in InnoDB.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from typing import Protocol
 

@@ -5,8 +5,6 @@ buffer is needed. A page carries the sequence number of the last redo record tha
 twice.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Mapping
 from typing import Any

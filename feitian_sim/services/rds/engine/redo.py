@@ -4,8 +4,6 @@ A transaction keeps its changes private until it commits. The log therefore need
 records never exposes a partial transaction.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from struct import Struct
 from typing import Any

@@ -4,8 +4,6 @@ Transactions that commit while a flush is in progress share the next one (group 
 memory, so that lagging followers can catch up.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Generator
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ bulk load would have produced it. Such pages are preloaded on the data disk (:me
 they take the same space and have the same read cost as written pages.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass

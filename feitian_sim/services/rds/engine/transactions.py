@@ -5,8 +5,6 @@ locks are released when the commit is acknowledged (strict two-phase locking), s
 that range reads do not prevent phantoms.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import partial
 from typing import Any

@@ -5,8 +5,6 @@ of its own. Its argument lists the planned appends, and its result all steps, in
 ``[key, [values]]`` for a read.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 

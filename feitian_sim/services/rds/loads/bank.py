@@ -5,8 +5,6 @@ returns ``account:balance`` for each, joined by spaces; one from a replica also 
 has the argument ``from>to:amount``, and returns ``rejected`` if there was too little money.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Generator
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Configuration of database loads: TPC-C or another transaction mix, bank transfers, and list appends."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field, model_validator

@@ -1,7 +1,5 @@
 """Dry runs: the pages that a transaction would use, computed from the initial rows without simulating it."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -3,8 +3,6 @@
 Each invalid statement follows a valid one in its transaction, which must be rolled back with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from functools import partial
 from typing import Any

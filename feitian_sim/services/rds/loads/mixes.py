@@ -5,8 +5,6 @@ whose statements access the records of a single table by primary key. It drops t
 the settings that the scenario defines itself: rates, times, terminals and the number of warehouses.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from types import MappingProxyType

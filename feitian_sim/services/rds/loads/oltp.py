@@ -6,8 +6,6 @@ a type by these weights, draws the inputs, and runs the transaction on one of it
 dataset ``records``.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Mapping
 from itertools import accumulate, count, cycle

@@ -5,8 +5,6 @@ argument is the table and the steps in JSON, each as ``[statement, key, value or
 step, followed by ``lag_ns=...`` if it was read from a replica.
 """
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from typing import Any

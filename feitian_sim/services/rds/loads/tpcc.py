@@ -4,8 +4,6 @@ Source: TPC Benchmark C, revision 5.11, clause 2. Customers are chosen by number
 keying time before each transaction, and a think time after it (clause 5.2.5.4 and 5.2.5.7).
 """
 
-from __future__ import annotations
-
 from types import MappingProxyType
 from typing import Any, NamedTuple
 

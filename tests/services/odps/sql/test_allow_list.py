@@ -1,7 +1,5 @@
 """Any statement compiles as a whole or fails with a code and a position: never an exception, never in part."""
 
-from __future__ import annotations
-
 import ast
 import os
 import sys

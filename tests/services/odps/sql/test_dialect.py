@@ -1,7 +1,5 @@
 """Functions of MaxCompute have its values, also where the engine or the translation would give others."""
 
-from __future__ import annotations
-
 from datetime import date, datetime
 from decimal import Decimal
 from typing import Any

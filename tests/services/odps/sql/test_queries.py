@@ -1,7 +1,5 @@
 """Queries of every form: the stages give the reference engine's answer, for any number of instances."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from random import Random

@@ -1,7 +1,5 @@
 """The partition function: equal keys meet, on every machine and in every version."""
 
-from __future__ import annotations
-
 from datetime import date, datetime
 from decimal import Decimal
 from typing import Any

@@ -1,7 +1,5 @@
 """The skew that is estimated from statistics, compared with that of the same query on real rows."""
 
-from __future__ import annotations
-
 import numpy as np
 import pyarrow as pa
 import pytest

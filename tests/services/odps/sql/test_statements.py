@@ -1,7 +1,5 @@
 """Statements of a script: what they say, and what is wrong with those that are rejected."""
 
-from __future__ import annotations
-
 import pytest
 
 from feitian_sim.services.odps.sql import Column, SqlError, Tables, TableSchema, parse, plan

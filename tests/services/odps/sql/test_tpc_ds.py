@@ -1,7 +1,5 @@
 """TPC-DS: queries give the reference engine's answers when they are cut into stages."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

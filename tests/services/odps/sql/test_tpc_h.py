@@ -1,7 +1,5 @@
 """TPC-H: the 22 queries give the reference engine's answers when they are cut into stages with several instances."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

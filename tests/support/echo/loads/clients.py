@@ -1,7 +1,5 @@
 """A load of clients that call Echo."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from feitian_sim.kuafu import ServiceCaller

@@ -1,7 +1,5 @@
 """Each bug of the first blind set in the platform harms a client in a situation that is harmless without the bug."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Each bug of the first blind set in the services harms a client in a situation that is harmless without the bug."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

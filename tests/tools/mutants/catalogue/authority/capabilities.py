@@ -1,7 +1,5 @@
 """Bugs in the verification of capabilities: times and clocks, caches, scopes, delegation, revocation."""
 
-from __future__ import annotations
-
 from functools import partial
 from importlib import import_module
 from typing import Any

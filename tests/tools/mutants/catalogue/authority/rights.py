@@ -1,7 +1,5 @@
 """Bugs of capabilities, keys and guards."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.authority.authorizer import Authorizer

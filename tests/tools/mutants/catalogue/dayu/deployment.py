@@ -1,7 +1,5 @@
 """Bugs in Dayu: limits and majorities, gates, the order of modules, rollbacks, and controllers that succeed each other."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Bugs in gangs, preemption, reservations, backfilling and the limit on masters."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.appmaster.resource_client import _Unit
 from feitian_sim.fuxi.job.worker_pool import WorkerPool
 from feitian_sim.fuxi.scheduler.allocations import Unit

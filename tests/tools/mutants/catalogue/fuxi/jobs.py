@@ -1,7 +1,5 @@
 """Bugs in Fuxi's books, failovers, snapshots and Tubos, of kinds that YARN, Kubernetes, Spark and HBase have had."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

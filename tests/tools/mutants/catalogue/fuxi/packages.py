@@ -1,7 +1,5 @@
 """Bugs in how packages come to machines, are handed on and unpacked."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.runtime.packages.cache import PackageCache

@@ -1,7 +1,5 @@
 """Bugs in services: leases that are not looked at, owners that are not waited for, tokens, keys and writes that get lost."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Bugs of calls and capabilities, of kinds that gRPC, ZooKeeper and token libraries have had."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bugs of names: servers that stay listed, servers that are not found again, calls that all go to one."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

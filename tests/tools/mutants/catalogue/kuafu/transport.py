@@ -1,7 +1,5 @@
 """Bugs of messages, of flow control and of order, of kinds that gRPC, HTTP/2 and message buses have had."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware.network.messages import Messenger

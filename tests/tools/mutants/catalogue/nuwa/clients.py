@@ -1,7 +1,5 @@
 """Bugs in Nuwa's client library: how its operations end."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.nuwa.client import NuwaClient

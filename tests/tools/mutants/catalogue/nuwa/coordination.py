@@ -1,7 +1,5 @@
 """Bugs in Nuwa's tree, sessions, watches and locks, of kinds that ZooKeeper, etcd, Chubby and Curator have had."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.nuwa.client import NuwaClient

@@ -1,7 +1,5 @@
 """Bugs in Pangu's random access files, of kinds that replicated block stores have had."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bugs in Pangu's primaries, acknowledgements, repair, scrubbing and tree, of kinds that HDFS, GFS and Ceph have had."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Bugs in Pangu's operations on files: snapshots, truncation, deletion, and one writer at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bugs in Pangu, of kinds that HDFS, GFS and Ceph have had."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bugs in log files: acknowledgement, sealing, taking over and reading."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Bugs that a comparison of replicas with each other, or a reader's checksum, would hide; and bugs of trimming."""
 
-from __future__ import annotations
-
 from feitian_sim.nuwa.server import NuwaServer
 from feitian_sim.pangu.chunkserver.block_replicas import BlockReplicas
 from feitian_sim.pangu.chunkserver.cloning import Cloning

@@ -1,7 +1,5 @@
 """Bugs in erasure coding: in the making, keeping and repair of stripes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

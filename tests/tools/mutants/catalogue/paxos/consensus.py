@@ -1,7 +1,5 @@
 """Bugs in consensus, each in one place and each of a kind that real systems have had."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.paxos import NOOP, Snapshot, TakeSnapshot

@@ -1,7 +1,5 @@
 """Bugs of a group's members: what they reject and keep, what they leave out, what they give up, what they are known by."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware.disk.journal import Journal

@@ -1,7 +1,5 @@
 """Bugs in reads: what lets a member answer from its own state, and which state it shows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Bugs in how time is measured: by the reading that may be set, not by the one that never goes back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.hardware import MachineClock

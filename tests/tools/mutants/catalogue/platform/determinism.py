@@ -1,7 +1,5 @@
 """Leaks: what is simulated reads the host's clock, or draws chance that no seed decides."""
 
-from __future__ import annotations
-
 import random
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """Bugs of 0.1.0 that lost the order of reports or commands, or wasted workers."""
 
-from __future__ import annotations
-
 from feitian_sim.dayu.client import DayuClient
 from feitian_sim.fuxi.job.worker_pool import WorkerPool
 from feitian_sim.fuxi.master.context import AppState

@@ -1,7 +1,5 @@
 """Planted bugs that break a physical bound."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.disk.queue import DiskQueue
 from feitian_sim.hardware.network.links import Links
 from feitian_sim.pangu.chunkserver.replica_reads import ReplicaReads

@@ -1,7 +1,5 @@
 """Bugs in how processes live and die."""
 
-from __future__ import annotations
-
 from feitian_sim.hardware.daemon import Daemon
 from tests.tools.mutants.mutant import Hit, Mutant, Patch
 

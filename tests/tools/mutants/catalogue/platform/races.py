@@ -1,7 +1,5 @@
 """Bugs of mechanisms that seldom run: changes of members, overtaken starts, unheard ends, trims of surplus replicas."""
 
-from __future__ import annotations
-
 from feitian_sim.fuxi.tubo.processes import Processes
 from feitian_sim.fuxi.tubo.server import TuboServer
 from feitian_sim.fuxi.tubo.tubo import Tubo

@@ -1,7 +1,5 @@
 """Bugs that stall something for ever: services, jobs, drains, repairs, upgrades, renewals and registrations."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.authority.renewal import Renewal

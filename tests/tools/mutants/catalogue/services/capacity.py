@@ -1,7 +1,5 @@
 """Bugs that leave healthy capacity idle. Clients are still served, by what remains."""
 
-from __future__ import annotations
-
 from feitian_sim.services.ace.router.health import Health
 from feitian_sim.services.ace.router.pool import Pool
 from feitian_sim.services.ecs.master.host_registry import HostRegistry

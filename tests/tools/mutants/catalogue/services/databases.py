@@ -1,7 +1,5 @@
 """Bugs in RDS: commits that are answered too early, primaries that continue, replicas and recoveries that forget."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

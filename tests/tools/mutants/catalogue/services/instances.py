@@ -1,7 +1,5 @@
 """Bugs in ECS, of kinds that Nova, CloudStack, OpenNebula and QEMU have had: two boots, lost disks, forgotten places."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

@@ -3,8 +3,6 @@
 No fault, load or setting may be written for one of them: they measure the checker's general mechanisms.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bugs in OSS: uploads, listings, and the release of data."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from feitian_sim.services.oss.collector import Collector

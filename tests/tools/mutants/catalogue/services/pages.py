@@ -1,7 +1,5 @@
 """Bugs in ACE: routers that repeat or misjudge, instances that are cut off, and a control server that forgets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

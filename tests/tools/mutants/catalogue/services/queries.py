@@ -1,7 +1,5 @@
 """Bugs in ODPS: rows that are read twice or dealt out wrongly, results that count twice, queries that are forgotten."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from dataclasses import replace
 from typing import Any

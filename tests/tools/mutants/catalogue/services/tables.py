@@ -1,7 +1,5 @@
 """Bugs in OTS and OSS: writes that are lost, done twice or half, rows and objects that come back or are not found."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

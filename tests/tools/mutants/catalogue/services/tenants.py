@@ -1,7 +1,5 @@
 """Bugs in what the services of tenants reject, and in how their processes are vacated."""
 
-from __future__ import annotations
-
 from feitian_sim.nuwa.state import NuwaState
 from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.services.ecs.master.controller import Controller

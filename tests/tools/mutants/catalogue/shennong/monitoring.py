@@ -1,7 +1,5 @@
 """Bugs in Shennong: samples that count twice or not, alarms without a ground or without an end, forgotten subscriptions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np
