@@ -91,9 +91,9 @@ access files stay replicated. A missing piece is decoded from others, by repair 
 
 *Growth, shrinking, balance.* The operator adds, drains and decommissions servers (:mod:`.operator`); the master's log
 records which servers belong to the cell (:mod:`.master.membership`). Replicas leave servers that are drained
-(:mod:`.master.drain`), and go from fuller servers to emptier ones if a rebalancer is chosen (:mod:`.rebalance`). A move
-is a clone and then a drop, in slots of its own (:mod:`.master.migration`, :mod:`.master.moves`). Between the disks of
-one server replicas move without the master (:mod:`.chunkserver.disk_balance`).
+(:mod:`.master.migration.drain`), and go from fuller servers to emptier ones under a rebalancer (:mod:`.rebalance`).
+A move is a clone and then a drop, in slots of its own (:mod:`.master.migration`, :mod:`.master.moves`). Between the
+disks of one server replicas move without the master (:mod:`.chunkserver.disk_balance`).
 
 *Hot spots.* Chunk servers report chunks that many clients read. Where the configuration (``hot``) allows it, the master
 orders temporary copies (:mod:`.master.hot_chunks`, :mod:`.chunkserver.hot_copies`). Clients read them beside the

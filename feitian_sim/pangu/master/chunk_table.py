@@ -268,7 +268,7 @@ class Locations:
         self._held: dict[int, int] = {}
         #: Chunks whose replicas have changed, for an observer that empties the list; None while there is none.
         self.changed: list[int] | None = None
-        #: The same, for :mod:`.misplaced`.
+        #: The same, for :mod:`.migration.misplaced`.
         self.unchecked: list[int] | None = None
 
     def cover(self, rows: int) -> None:

@@ -33,7 +33,7 @@ from feitian_sim.pangu.master.leases import Leases
 from feitian_sim.pangu.master.log_records import RequestRejected
 from feitian_sim.pangu.master.log_requests import LogRequests
 from feitian_sim.pangu.master.membership_requests import MembershipRequests
-from feitian_sim.pangu.master.migration import Migration
+from feitian_sim.pangu.master.migration.scheduler import Migration
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.repair.backfills import BackfillScheduler

@@ -2,7 +2,7 @@
 
 1. Take the servers that accept copies and have room, without those that hold the chunk.
 2. Under a spread rule, take the legal servers, and count the repairs and moves of the stripe that are in progress. If no
-   server is legal, take those that give the most even spread (:mod:`..legal_targets`, :mod:`..misplaced`).
+   server is legal, take those that give the most even spread (:mod:`..legal_targets`, :mod:`..migration.misplaced`).
 3. Leave out suspected servers, and those that have failed this chunk, as long as there are others.
 4. Let the planner, or else the placement policy, choose among the rest that have a free slot. A repair waits for a busy
    legal target rather than take an illegal one.

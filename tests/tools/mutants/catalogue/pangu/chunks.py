@@ -15,11 +15,11 @@ from feitian_sim.pangu.content.extents import compute_checksum
 from feitian_sim.pangu.master import log_records as records
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.chunk_table import Locations
-from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Reply, Send
 from feitian_sim.pangu.master.leader_term import LeaderTerm
 from feitian_sim.pangu.master.log_records import ChunkSealed
 from feitian_sim.pangu.master.log_replica import MasterLog
+from feitian_sim.pangu.master.migration.drain import Drain, Drains
 from feitian_sim.pangu.master.orphaned_replicas import OrphanedReplicas
 from feitian_sim.pangu.master.repair import RepairPlanner
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker

@@ -18,7 +18,7 @@ from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.worker_pool import WorkerPool
 from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.discovery import Registration
-from feitian_sim.pangu.master.drain import Drains
+from feitian_sim.pangu.master.migration.drain import Drains
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.operator import Operator

@@ -9,12 +9,16 @@ A stripe counts as one chunk, and is listed under its first piece. Without a spr
 
 from collections import deque
 from collections.abc import Callable
+from enum import Enum, auto
 
 import numpy as np
 
 from feitian_sim.kernel import Stream
+from feitian_sim.pangu.facts.moves import Misplaced
 from feitian_sim.pangu.master.context import MasterContext
+from feitian_sim.pangu.master.effects import Effect, Emit, WakeAt
 from feitian_sim.pangu.master.legal_targets import compute_excess, find_best_targets, without
+from feitian_sim.pangu.master.migration.starts import MoveStarter
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, place_checked
 from feitian_sim.pangu.rebalance import Move
@@ -23,45 +27,69 @@ from feitian_sim.pangu.rebalance import Move
 _MAX_WAIT = 16
 
 
+class MisplacedState(Enum):
+    """Where a misplaced chunk is in the search for its move."""
+
+    #: It waits in the queue to be examined.
+    QUEUED = auto()
+    #: Its move has started, or it has none. It is queued again when its replicas change, or with all others.
+    EXAMINED = auto()
+
+
 class MisplacedChunks:
-    """Tracks the misplaced chunks of one master, and picks the moves that bring them back."""
+    """Tracks the misplaced chunks of one master, and starts the moves that bring them back."""
 
     def __init__(
-        self, context: MasterContext, moves: Moves, stream: Stream, is_being_written: Callable[[int, int], bool]
+        self,
+        context: MasterContext,
+        moves: Moves,
+        starter: MoveStarter,
+        stream: Stream,
+        is_being_written: Callable[[int, int], bool],
     ) -> None:
         self._context = context
         self._moves = moves
+        self._starter = starter
         self._stream = stream
         self._is_being_written = is_being_written
-        # Each misplaced chunk, and whether it is in ``_queue``.
-        self._chunks: dict[int, bool] = {}
+        self._chunks: dict[int, MisplacedState] = {}
         self._queue: deque[int] = deque()
         # The disks of each server that has room, at the last update.
         self._open = np.zeros(context.view.count, dtype=np.int64)
         self._paused_until_ns = 0
-        #: When all misplaced chunks are examined again; None if nothing waits for a time.
-        self.next_ns: int | None = None
+        # When all misplaced chunks are examined again; None if nothing waits for a time.
+        self._next_ns: int | None = None
+        # The last number of misplaced chunks that was published.
+        self._published: int | None = None
         context.locations.unchecked = []
 
-    def __len__(self) -> int:
-        return len(self._chunks)
+    def advance(self, now_ns: int, *, have_slots_changed: bool) -> list[Effect]:
+        """Publish the number of misplaced chunks if it has changed, and start the moves that reduce it."""
+        effects: list[Effect] = []
+        if self._update(now_ns) or have_slots_changed:
+            while (found := self._choose_next_move(now_ns)) is not None:
+                effects.append(self._starter.start(found[0], "misplaced", found[1], now_ns))
+        if len(self._chunks) != self._published:
+            self._published = len(self._chunks)
+            effects.append(Emit(Misplaced(len(self._chunks))))
+        return effects if self._next_ns is None else [*effects, WakeAt(self._next_ns)]
 
-    def update(self, now_ns: int) -> bool:
+    def _update(self, now_ns: int) -> bool:
         """Evaluate the chunks whose replicas have changed; return whether a move may have become possible."""
         context, view = self._context, self._context.view
         changed, context.locations.unchecked = context.locations.unchecked, []
         if changed:
             self._evaluate(np.unique(changed))
         if not self._chunks:
-            self.next_ns = None
+            self._next_ns = None
             return False
         before, self._open = self._open, view.find_copy_targets((), context.config.chunk_size) * view.disks
         if (self._open > before).any() and now_ns >= self._paused_until_ns:
-            self.next_ns = self._paused_until_ns = now_ns + context.config.heartbeat.timeout
-        if self.next_ns is None or now_ns < self.next_ns:
+            self._next_ns = self._paused_until_ns = now_ns + context.config.heartbeat.timeout
+        if self._next_ns is None or now_ns < self._next_ns:
             return bool(changed)
-        self.next_ns = None
-        self._chunks, self._queue = dict.fromkeys(self._chunks, True), deque(self._chunks)
+        self._next_ns = None
+        self._chunks, self._queue = dict.fromkeys(self._chunks, MisplacedState.QUEUED), deque(self._chunks)
         return True
 
     def _evaluate(self, chunks: Ints) -> None:
@@ -87,16 +115,16 @@ class MisplacedChunks:
             for chunk, is_legal in zip(alike, holds, strict=True):
                 if is_legal:
                     self._chunks.pop(chunk, None)
-                elif not self._chunks.get(chunk):
-                    self._chunks[chunk] = True
+                elif self._chunks.get(chunk) is not MisplacedState.QUEUED:
+                    self._chunks[chunk] = MisplacedState.QUEUED
                     self._queue.append(chunk)
 
     def retry(self, now_ns: int) -> None:
         """Examine the misplaced chunks again after ``drain.retry_after``."""
-        if self.next_ns is None:
-            self.next_ns = now_ns + self._context.config.drain.retry_after
+        if self._next_ns is None:
+            self._next_ns = now_ns + self._context.config.drain.retry_after
 
-    def choose_next_move(self, now_ns: int) -> tuple[Move, int] | None:
+    def _choose_next_move(self, now_ns: int) -> tuple[Move, int] | None:
         """Return the next move and the server to copy from, or None if no move can start now."""
         waiting = 0
         while (
@@ -106,7 +134,7 @@ class MisplacedChunks:
             and not self._moves.is_full("misplaced")
         ):
             first = self._queue.popleft()
-            if not self._chunks.get(first):
+            if self._chunks.get(first) is not MisplacedState.QUEUED:
                 continue
             try:
                 choice = self._choose(first, now_ns)
@@ -116,7 +144,7 @@ class MisplacedChunks:
                 self.retry(now_ns)
                 waiting += 1
                 continue
-            self._chunks[first] = False
+            self._chunks[first] = MisplacedState.EXAMINED
             if choice is not None:
                 return choice
         return None
