@@ -5,7 +5,7 @@ import sys
 import pytest
 
 from feitian_sim.cli.progress import show_progress
-from feitian_sim.experiments.runs.executors import create_single_process_pool, wait_for_any
+from feitian_sim.experiments.runs.executors import SingleProcessPool, wait_for_any
 from feitian_sim.kernel.jit.compiled import report_compilation
 
 NOTE = "once for this installation"
@@ -23,7 +23,7 @@ def test_the_note_is_printed_once_unless_quiet(quiet, count, is_terminal, capsys
 
 @pytest.mark.slow
 def test_the_parent_prints_the_note_for_a_worker(capsys) -> None:
-    with show_progress(quiet=False), create_single_process_pool() as pool:
+    with show_progress(quiet=False), SingleProcessPool() as pool:
         future = pool.submit(report_compilation, True)
         future.result()
         wait_for_any([future])

@@ -1,7 +1,10 @@
 """Commands use all cores that memory allows, and their results do not depend on the number of processes."""
 
 import json
+import os
+import time
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +17,7 @@ from feitian_sim.experiments.runs.executors import InProcessEngine, LocalEngine,
 from feitian_sim.experiments.runs.progress import ACTIVITY
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.experiments.studies.runner import _Runner
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.scenario import load
 
@@ -132,6 +136,18 @@ def test_the_error_of_a_worker_is_raised_after_the_earlier_results() -> None:
     assert [next(results), next(results)] == [1, 2]
     with pytest.raises(ValueError, match="three"):
         next(results)
+
+
+@pytest.mark.slow
+def test_fail_fast_does_not_wait_for_the_earlier_results() -> None:
+    with pytest.raises(ValueError, match="non-negative"):
+        next(map_in_workers(time.sleep, [60, -1], jobs=2, fail_fast=True))
+
+
+@pytest.mark.slow
+def test_a_killed_worker_ends_a_map_over_endless_items() -> None:
+    with pytest.raises(EnvironmentFailure, match="a worker process was killed"):
+        next(map_in_workers(os._exit, count(1), jobs=2))
 
 
 def test_a_bug_in_a_task_is_raised_as_without_workers(queue: Path, tmp_path: Path) -> None:

@@ -6,12 +6,12 @@ and a finding like any other.
 """
 
 import sys
-from collections import Counter, deque
-from collections.abc import Callable, Iterator, Mapping
-from concurrent.futures import Future, ProcessPoolExecutor
+from collections import Counter
+from collections.abc import Callable, Generator, Mapping
+from contextlib import closing
 from dataclasses import dataclass, field
-from functools import cache
-from itertools import islice
+from functools import cache, partial
+from itertools import batched
 from pathlib import Path
 
 from feitian_sim.checking.invariant import LINEARIZABILITY, USER_INVARIANTS, Invariant
@@ -21,7 +21,7 @@ from feitian_sim.experiments.check.exposure import Exposure
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
-from feitian_sim.experiments.runs.executors import create_single_process_pool, wait_for_any
+from feitian_sim.experiments.runs.executors import map_in_workers
 from feitian_sim.faults.swarm.swarm import can_draw_faults
 from feitian_sim.faults.swarm.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
@@ -131,13 +131,9 @@ def search_seeds(
     found = SearchResult()
     numbers = range(first, first + (seeds or sys.maxsize))
     size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
-    pools = (
-        [create_single_process_pool() for _ in range(min(jobs, len(numbers)))] if jobs > 1 and len(numbers) > 1 else []
-    )
-
     findings = (
-        _run_in_workers(generator, iter(numbers), pools, size, coverage)
-        if pools
+        _run_in_workers(generator, numbers, jobs, size, coverage)
+        if jobs > 1 and len(numbers) > 1
         else (_evaluate(generator, seed, coverage) for seed in numbers)
     )
     try:
@@ -154,8 +150,7 @@ def search_seeds(
         error.found = found  # type: ignore[attr-defined]
         raise
     finally:
-        for pool in pools:
-            pool.shutdown(wait=False, cancel_futures=True)
+        findings.close()
     return found
 
 
@@ -163,31 +158,16 @@ def _evaluate(generator: TrialGenerator, seed: int, coverage: bool) -> Finding:
     return evaluate_trial(generator, generator.draw_trial(seed), coverage=coverage, behaviours=True)
 
 
-def _run_in_workers(
-    generator: TrialGenerator, seeds: Iterator[int], pools: list[ProcessPoolExecutor], size: int, coverage: bool
-) -> Iterator[Finding]:
+def _run_in_workers(generator: TrialGenerator, seeds: range, jobs: int, size: int, coverage: bool) -> Generator[Finding]:
     """Yield the findings in the order of ``seeds``, so that a search that ends early does not depend on timing."""
     loaded = generator.loaded
-    running: dict[Future[list[Finding]], ProcessPoolExecutor] = {}
-    in_order: deque[Future[list[Finding]]] = deque()
     # Taken once here, and not by every worker.
     kinds = generator.trigger_kinds if generator.profile in TRIGGERED_PROFILES else None
-
-    def launch(pool: ProcessPoolExecutor) -> None:
-        if batch := list(islice(seeds, size)):
-            scenario = loaded.origin, loaded.overrides, tuple(loaded.data_dirs), generator.profile
-            in_order.append(pool.submit(evaluate_batch, *scenario, batch, coverage, kinds, generator.limits))
-            running[in_order[-1]] = pool
-
-    for pool in pools:
-        launch(pool)
-    while running:
-        for future in wait_for_any(running):
-            # Raises the error of a worker at once.
-            future.result()
-            launch(running.pop(future))
-        while in_order and in_order[0] not in running:
-            yield from in_order.popleft().result()
+    scenario = loaded.origin, loaded.overrides, tuple(loaded.data_dirs), generator.profile
+    evaluate = partial(evaluate_batch, *scenario, coverage=coverage, kinds=kinds, limits=generator.limits)
+    with closing(map_in_workers(evaluate, batched(seeds, size, strict=False), jobs, fail_fast=True)) as batches:
+        for findings in batches:
+            yield from findings
 
 
 @cache
@@ -200,7 +180,7 @@ def evaluate_batch(
     overrides: tuple[str, ...],
     data: tuple[Path, ...],
     profile: str,
-    seeds: list[int],
+    seeds: tuple[int, ...],
     coverage: bool,
     kinds: TriggerKinds | None,
     limits: Mapping[str, int] | None,

@@ -10,19 +10,22 @@ import multiprocessing
 import os
 import signal
 import threading
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
-from contextlib import ExitStack
-from functools import cache
-from itertools import chain
+from contextlib import ExitStack, closing
+from dataclasses import dataclass
+from functools import cache, partial
+from itertools import chain, count
 from multiprocessing import forkserver
 from multiprocessing.connection import Connection
 from multiprocessing.connection import wait as wait_for
 from multiprocessing.context import ForkServerContext, ForkServerProcess
 from multiprocessing.process import BaseProcess
 from typing import Any, Protocol
+
+lazy from distributed import LocalCluster, Nanny, Status
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.main_module import hide_main_module
@@ -47,8 +50,9 @@ _DASK_TIMEOUT_S = 10
 _MAX_STEP_CHARACTERS = 120
 #: What every worker needs.
 _WORKER_MODULES = ("feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring")
-#: The process ids of the local workers that are compiling a loop.
+#: The numbers of the local workers that are compiling a loop.
 _compiling_workers: set[int] = set()
+_worker_numbers = count()
 
 
 class Engine(Protocol):
@@ -90,62 +94,32 @@ class LocalEngine:
 
     def __init__(self, jobs: int) -> None:
         self.jobs = jobs
-        #: See :func:`create_single_process_pool`.
+        #: See :class:`SingleProcessPool`.
         self.worker_modules: Sequence[str] = ()
-        self._pools: list[ProcessPoolExecutor] = []
+        self._pools: list[SingleProcessPool] = []
 
     def close(self) -> None:
         """See :class:`Engine`."""
-        while self._pools:
-            _kill(self._pools.pop())
+        _kill_pools(self._pools)
 
     def run_tasks[R](self, tasks: Mapping[int, Job[R]]) -> Iterator[tuple[int, R | str]]:
         """See :class:`Engine`; a task whose process dies is started again in another."""
         waiting = deque(tasks)
-        deaths: Counter[int] = Counter()
-        pools = self._pools
-        pools += [
-            create_single_process_pool(self.worker_modules) for _ in range(min(self.jobs, len(waiting)) - len(pools))
-        ]
-        running: dict[Future[R | str], tuple[int, int]] = {}
-        last_keys = [""] * len(pools)
+        last_keys = [""] * self.jobs
 
-        def replace_process(slot: int) -> None:
-            _kill(pools[slot])
-            pools[slot] = create_single_process_pool()
-
-        def start(slot: int) -> None:
-            if waiting:
-                number = choose_next_task(tasks, waiting, last_keys, slot)
-                waiting.remove(number)
-                last_keys[slot] = tasks[number].layout_key
-                try:
-                    future = pools[slot].submit(execute_task, tasks[number], len(waiting))
-                except BrokenProcessPool:
-                    # The process died between two tasks.
-                    replace_process(slot)
-                    future = pools[slot].submit(execute_task, tasks[number], len(waiting))
-                running[future] = (slot, number)
+        def choose_call(slot: int) -> _Call[R | str] | None:
+            if not waiting:
+                return None
+            number = choose_next_task(tasks, waiting, last_keys, slot)
+            waiting.remove(number)
+            last_keys[slot] = tasks[number].layout_key
+            return _Call(number, partial(execute_task, tasks[number], len(waiting)), retries=_DEATHS - 1)
 
         try:
-            for slot in range(len(pools)):
-                start(slot)
-            while running:
-                done = wait_for_any(running)
-                for future in sorted(done, key=lambda finished: running[finished]):
-                    slot, number = running.pop(future)
-                    outcome: R | str | None
-                    try:
-                        outcome = _read_local_outcome(future)
-                    except BrokenProcessPool:
-                        replace_process(slot)
-                        outcome = _requeue_or_fail(number, deaths, waiting)
-                    start(slot)
-                    if outcome is not None:
-                        yield number, outcome
+            with closing(_feed_pools(self._pools, self.jobs, choose_call, self.worker_modules)) as finished:
+                for number, future in finished:
+                    yield number, _read_local_outcome(future)
         finally:
-            if running:
-                self.close()
             ACTIVITY.part = ""
 
 
@@ -172,11 +146,11 @@ def _receive_reports() -> None:
         if isinstance(report, str):
             ACTIVITY.part = report
             continue
-        process_id, is_active = report
+        worker, is_active = report
         if is_active:
-            _compiling_workers.add(process_id)
+            _compiling_workers.add(worker)
         else:
-            _compiling_workers.discard(process_id)
+            _compiling_workers.discard(worker)
         report_compilation(bool(_compiling_workers))
 
 
@@ -258,7 +232,6 @@ class DaskEngine:
 
 def start_dask_cluster(jobs: int) -> Any:
     """Return a Dask cluster of ``jobs`` workers on this machine, which do not import this process's ``__main__``."""
-    from distributed import LocalCluster, Nanny, Status
 
     class _Nanny(Nanny):
         # Dask also calls this to replace a worker that was killed.
@@ -293,50 +266,125 @@ class _Context(ForkServerContext):
     Process = _Worker
 
 
-def create_single_process_pool(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
+class SingleProcessPool(ProcessPoolExecutor):
     """A pool with one process, which ends when this process ends.
 
-    The first call starts the fork server, which imports ``worker_modules`` once for all workers.
+    The first pool starts the fork server, which imports ``worker_modules`` once for all workers.
     """
-    context = _Context()
-    context.set_forkserver_preload([*worker_modules, *_WORKER_MODULES])
-    with pass_modules_to_children():
-        forkserver.ensure_running()
-    _, sender = _open_report_pipe()
-    arguments = sender, gc.get_threshold()
-    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_start_worker, initargs=arguments)
+
+    def __init__(self, worker_modules: Sequence[str] = ()) -> None:
+        context = _Context()
+        context.set_forkserver_preload([*worker_modules, *_WORKER_MODULES])
+        with pass_modules_to_children():
+            forkserver.ensure_running()
+        self._worker = next(_worker_numbers)
+        _, sender = _open_report_pipe()
+        arguments = self._worker, sender, gc.get_threshold()
+        super().__init__(max_workers=1, mp_context=context, initializer=_start_worker, initargs=arguments)
+
+    def kill_workers(self) -> None:
+        """Kill the process at once."""
+        super().kill_workers()
+        # A killed worker does not report the end of its compilation.
+        _receive_reports()
+        _compiling_workers.discard(self._worker)
+        report_compilation(bool(_compiling_workers))
 
 
-def map_in_workers[T, R](function: Callable[[T], R], items: Sequence[T], jobs: int) -> Generator[R]:
+@dataclass
+class _Call[R]:
+    """Work for one process."""
+
+    number: int
+    function: Callable[[], R]
+    #: How many more times it is started again if its process is killed.
+    retries: int = 0
+
+
+def _feed_pools[R](
+    pools: list[SingleProcessPool],
+    jobs: int,
+    choose_call: Callable[[int], _Call[R] | None],
+    worker_modules: Sequence[str] = (),
+) -> Generator[tuple[int, Future[R]]]:
+    """Keep ``jobs`` processes busy, and yield the number and the future of each call as it finishes.
+
+    ``choose_call(slot)`` returns the next call for ``pools[slot]``, or None once there are no more. Pools are added as
+    needed, and a killed one is replaced. If the generator ends while calls are running, it kills all pools.
+    """
+    running: dict[Future[R], tuple[int, _Call[R]]] = {}
+
+    def replace_pool(slot: int) -> None:
+        pools[slot].kill_workers()
+        pools[slot] = SingleProcessPool(worker_modules)
+
+    def start(slot: int, call: _Call[R] | None) -> None:
+        if call is None:
+            return
+        if slot == len(pools):
+            pools.append(SingleProcessPool(worker_modules))
+        try:
+            future = pools[slot].submit(call.function)
+        except BrokenProcessPool:
+            # The process died between two calls.
+            replace_pool(slot)
+            future = pools[slot].submit(call.function)
+        running[future] = slot, call
+
+    try:
+        for slot in range(jobs):
+            start(slot, choose_call(slot))
+        while running:
+            for future in sorted(wait_for_any(running), key=lambda finished: running[finished][0]):
+                slot, call = running.pop(future)
+                if isinstance(future.exception(), BrokenProcessPool):
+                    replace_pool(slot)
+                    if call.retries:
+                        call.retries -= 1
+                        start(slot, call)
+                        continue
+                start(slot, choose_call(slot))
+                yield call.number, future
+    finally:
+        if running:
+            _kill_pools(pools)
+
+
+def _kill_pools(pools: list[SingleProcessPool]) -> None:
+    while pools:
+        pools.pop().kill_workers()
+
+
+def map_in_workers[T, R](
+    function: Callable[[T], R], items: Iterable[T], jobs: int, *, fail_fast: bool = False
+) -> Generator[R]:
     """Yield ``function(item)`` for each item, in order, computed in ``jobs`` processes. Close it to end them.
 
-    An error is raised in the turn of its item; it is EnvironmentFailure if the process was killed.
+    An item is taken only when a process is free. An error is raised in the turn of its item, or at once with
+    ``fail_fast``; it is EnvironmentFailure if the process was killed.
     """
-    pools = [create_single_process_pool() for _ in range(min(jobs, len(items)))]
-    idle = list(pools)
-    waiting = deque(items)
-    running: dict[Future[R], ProcessPoolExecutor] = {}
-    in_order: deque[Future[R]] = deque()
+    calls = (_Call(number, partial(function, item)) for number, item in enumerate(items))
+    pools: list[SingleProcessPool] = []
+    finished: dict[int, Future[R]] = {}
+    turn = 0
     try:
-        while waiting or running:
-            while waiting and idle:
-                pool = idle.pop()
-                in_order.append(pool.submit(function, waiting.popleft()))
-                running[in_order[-1]] = pool
-            idle += [running.pop(future) for future in wait_for_any(running)]
-            while in_order and in_order[0] not in running:
-                yield in_order.popleft().result()
+        for number, future in _feed_pools(pools, jobs, lambda _: next(calls, None)):
+            if fail_fast:
+                future.result()
+            finished[number] = future
+            while turn in finished:
+                yield finished.pop(turn).result()
+                turn += 1
     except BrokenProcessPool:
         raise EnvironmentFailure("a worker process was killed: out of memory? Use fewer processes with -j") from None
     finally:
-        for pool in pools:
-            _kill(pool)
+        _kill_pools(pools)
 
 
-def _start_worker(reports: Connection, gc_thresholds: tuple[int, int, int]) -> None:
+def _start_worker(worker: int, reports: Connection, gc_thresholds: tuple[int, int, int]) -> None:
     """Ignore Ctrl-C, which the parent handles, report to the parent, and end when the parent ends."""
     gc.set_threshold(*gc_thresholds)
-    set_compilation_listener(lambda is_active: reports.send((os.getpid(), is_active)))
+    set_compilation_listener(lambda is_active: reports.send((worker, is_active)))
     # All workers share the pipe, and only a short write is atomic.
     ACTIVITY.relay = lambda step: reports.send(step[:_MAX_STEP_CHARACTERS])
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -350,31 +398,12 @@ def _end_with(sentinel: int) -> None:
     os._exit(1)
 
 
-def _kill(pool: ProcessPoolExecutor) -> None:
-    """Kill the process of a pool at once."""
-    processes = list((getattr(pool, "_processes", None) or {}).values())
-    pool.shutdown(wait=False, cancel_futures=True)
-    for process in processes:
-        process.kill()
-    # A killed worker does not report the end of its compilation.
-    _receive_reports()
-    _compiling_workers.difference_update(process.pid for process in processes)
-    report_compilation(bool(_compiling_workers))
-
-
-def _requeue_or_fail[R](number: int, deaths: Counter[int], waiting: deque[int]) -> R | str | None:
-    """Requeue a run whose process was killed; after the second kill, return a failure reason instead."""
-    deaths[number] += 1
-    if deaths[number] < _DEATHS:
-        waiting.appendleft(number)
-        return None
-    return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
-
-
 def _read_local_outcome[R](future: Future[R | str]) -> R | str:
     """Return the outcome of a local worker's task. An error of the simulator is raised, as it is without workers."""
     try:
         return future.result()
+    except BrokenProcessPool:
+        return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
     except ScenarioError as error:
         return describe_task_failure(error)
 

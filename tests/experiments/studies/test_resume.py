@@ -14,7 +14,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.kinds import resume
-from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, create_single_process_pool
+from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, SingleProcessPool
 from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies.status import read_status
 from feitian_sim.experiments.studies.study import SOURCE
@@ -252,7 +252,7 @@ def test_the_status_survives_a_run_folder_that_a_worker_renames(queue: Path, tmp
 @pytest.mark.slow
 def test_a_worker_that_died_between_tasks_is_replaced(queue: Path, tmp_path: Path) -> None:
     engine = LocalEngine(1)
-    pool = create_single_process_pool()
+    pool = SingleProcessPool()
     assert pool.submit(os._exit, 1).exception() is not None
     engine._pools.append(pool)
     assert not sweep(queue, axes=AXES, engine=engine, output=tmp_path).failures
