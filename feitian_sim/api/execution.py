@@ -6,6 +6,8 @@ from typing import Any
 from feitian_sim.experiments.runs.executors import create_engine
 from feitian_sim.experiments.runs.progress import print_note
 from feitian_sim.experiments.studies.result import Execution
+lazy from feitian_sim.report.figures.study.catalogue import explain_missing_figure
+lazy from feitian_sim.report.render import report
 
 
 def build_execution(
@@ -21,10 +23,6 @@ def build_execution(
 
 def draw(folder: Path) -> list[Path]:
     """Write the figures and the HTML report of a results folder."""
-    # Drawing needs matplotlib, whose import takes a second, so it is imported after the simulation.
-    from feitian_sim.report.figures.study.catalogue import explain_missing_figure
-    from feitian_sim.report.render import report
-
     paths = report(folder)
     if reason := explain_missing_figure(folder):
         print_note(f"no figure: {reason}")

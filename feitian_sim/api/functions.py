@@ -64,6 +64,11 @@ from feitian_sim.scenario.source.fragments import VARIANT
 from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, enable_announcements, get_trust_level, use_trust
+lazy from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
+lazy from feitian_sim.experiments.check.seed_search import search_seeds
+lazy from feitian_sim.experiments.check.trial import TrialGenerator
+lazy from feitian_sim.experiments.replay import why as tracing
+lazy from feitian_sim.report.formats.sequence import Selection, draw_sequence
 
 AnyResults = Results | ComparisonResults | DesignResults | DurabilityResults | SensitivityResults | RetiredResults
 #: By the name of the kind of study.
@@ -271,7 +276,6 @@ def compare(
     precision: float | None = None,
     of: str | None = None,
     max_runs: Integer = 200,
-    incidents: None = None,
 ) -> ComparisonResults:
     """Compare variants of a scenario under the same random draws, as ``feitian compare`` does.
 
@@ -282,11 +286,7 @@ def compare(
     A variant with a drawback is chosen only if the expectations select it, or it is best in the metric ``objective``.
 
     ``variants`` and ``conditions`` map names to fragments of a scenario, and replace its sections of these names.
-
-    ``incidents`` only raises a ScenarioError that names its replacement, ``assess``.
     """
-    if incidents is not None:
-        raise ScenarioError("compare no longer takes incidents: use feitian_sim.assess")
     call = Call(scenario, overrides)
     vary = _add_variants(call, variants, vary)
     _replace_section(call, "conditions", conditions)
@@ -461,10 +461,6 @@ def check(
     any fault; InvariantError, with a bug report, if your own ``assert`` fails then. A violation under faults is a result
     and raises nothing.
     """
-    from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
-    from feitian_sim.experiments.check.seed_search import search_seeds
-    from feitian_sim.experiments.check.trial import TrialGenerator
-
     call, count, folder = Call(scenario, overrides), whole(jobs, "jobs", 1), Path(output) if shrink else None
     first, total, repeats = whole(seed, "seed", 0), optional(seeds, "seeds", 1), whole(double, "double", 0)
     events = optional(budget, "budget", 1)
@@ -499,8 +495,6 @@ def why(
 
     Raises ScenarioError if there is no such event, and EnvironmentFailure if the run cannot be repeated.
     """
-    from feitian_sim.experiments.replay import why as tracing
-
     directory = _get_directory(results)
     named: dict[tracing.Subject, Any] = {"request": request, "job": job, "chunk": chunk, "fact": fact}
     given, number = [subject for subject, name in named.items() if name is not None], whole(run, "run", 0)
@@ -535,8 +529,6 @@ def export_sequence(
     Raises ScenarioError if there is no such message or more than 200, and EnvironmentFailure if the run cannot be
     repeated.
     """
-    from feitian_sim.report.formats.sequence import Selection, draw_sequence
-
     selection = Selection(
         from_s=_parse_seconds(start, "start"),
         to_s=_parse_seconds(end, "end"),

@@ -26,6 +26,11 @@ from feitian_sim.report.commands.durability import tabulate_estimates
 from feitian_sim.report.formats.notebook import format_cell
 from feitian_sim.report.formats.terminal import ESCAPES, format_screen, format_summary
 from feitian_sim.report.model import Report, Row, Table, Text
+lazy from feitian_sim.report.commands.assessment import create_plotter as create_assessment_plotter
+lazy from feitian_sim.report.figures.study import tornado
+lazy from feitian_sim.report.figures.study.catalogue import StudyPlots
+lazy from feitian_sim.report.figures.study.durability import create_plotter as create_durability_plotter
+lazy from feitian_sim.report.plots import Plots, Plotter
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -97,10 +102,6 @@ class _Plotted(_Study):
 
     @cached_property
     def _plots(self) -> Any:
-        # matplotlib is imported only when a figure is drawn.
-        from feitian_sim.report.figures.study.catalogue import StudyPlots
-        from feitian_sim.report.plots import Plots
-
         directory = self.directory.absolute()
         return Plots(directory) if read_study_kind(directory).name == "run" else StudyPlots(directory)
 
@@ -243,9 +244,7 @@ class DesignResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws the matplotlib Figure ``capacity``, ``recovery`` or ``outages``."""
-        from feitian_sim.report.commands.assessment import create_plotter
-
-        return create_plotter(self.directory)
+        return create_assessment_plotter(self.directory)
 
 
 class DurabilityResults(_Study):
@@ -274,9 +273,7 @@ class DurabilityResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws the matplotlib Figure ``pareto``, the default, or ``methods``."""
-        from feitian_sim.report.figures.study.durability import create_plotter
-
-        return create_plotter(self.directory)
+        return create_durability_plotter(self.directory)
 
 
 class SensitivityResults(_Study):
@@ -318,9 +315,6 @@ class SensitivityResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws ``tornado``, a matplotlib Figure. That raises ScenarioError if no setting moves the metric."""
-        from feitian_sim.report.figures.study import tornado
-        from feitian_sim.report.plots import Plotter
-
         return Plotter({"tornado": tornado.draw}, self._findings, None)
 
 

@@ -16,12 +16,11 @@ A cycle that needs the order in real time (rt) violates only strict serializabil
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
+
+lazy import networkx as nx
 
 from feitian_sim.checking.history import Outcome
-
-if TYPE_CHECKING:
-    import networkx as nx
 
 #: An edge of the dependency graph: from, to, its kind, and the key that causes it.
 _Edge = tuple[str, str, str, str]
@@ -137,8 +136,6 @@ def _find_real_time_edges(history: Sequence[Transaction]) -> Iterator[_Edge]:
 
 def _find_cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
     """Return a cycle of the most basic class, or None."""
-    import networkx as nx  # Slow to import, and most runs have no such history.
-
     whole = _build_graph(edges, "rt ww wr rw")
     if nx.is_directed_acyclic_graph(whole):
         return None
@@ -162,8 +159,6 @@ def _find_cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
 
 def _build_graph(edges: Sequence[_Edge], kinds: str) -> nx.DiGraph[str]:
     """Return the graph of the edges of these space-separated kinds, with the nodes of all edges."""
-    import networkx as nx
-
     graph: nx.DiGraph[str] = nx.DiGraph()
     for source, target, kind, key in edges:
         graph.add_nodes_from((source, target))

@@ -1,7 +1,7 @@
 """``feitian check``: runs a scenario under random faults with many seeds, and shrinks failures to a scenario."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -9,11 +9,25 @@ from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import format_count, print_json, print_table
 from feitian_sim.cli.progress import open_progress_listener, show_step
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.check.checked import Checked
-    from feitian_sim.experiments.check.coverage import Coverage
-    from feitian_sim.experiments.check.seed_search import SearchProgress, SearchResult
+lazy from feitian_sim.checking.invariant import LINEARIZABILITY
+lazy from feitian_sim.experiments.check.checked import SHRUNK, Checked, conclude, prepare
+lazy from feitian_sim.experiments.check.coverage import GROUPS, Coverage
+lazy from feitian_sim.experiments.check.seed_search import (
+    ENOUGH_SEEDS,
+    SearchProgress,
+    SearchResult,
+    search_seeds,
+    suggest_remedies,
+)
+lazy from feitian_sim.experiments.check.timeouts import checks_recovery
+lazy from feitian_sim.experiments.check.trial import TrialGenerator
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
+lazy from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
+lazy from feitian_sim.kernel.shell import format_command
+lazy from feitian_sim.scenario import load
+lazy from feitian_sim.scenario.invariants import list_invariants
+lazy from feitian_sim.scenario.lint.batched_limits import choose_jobs
 
 #: The shipped scenario that is checked if no file is given.
 _DEFAULT = "check/platform"
@@ -82,15 +96,6 @@ def check_command(
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE, the
     example check/platform is checked. `feitian explain ID` explains an invariant.
     """
-    from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
-    from feitian_sim.experiments.check.seed_search import search_seeds
-    from feitian_sim.experiments.check.trial import TrialGenerator
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
-    from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
-    from feitian_sim.scenario import load
-    from feitian_sim.scenario.lint.batched_limits import choose_jobs
-
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     files = files or (find_shipped_scenario(_DEFAULT).path,)
     with show_step("loading the scenarios", quiet):
@@ -144,8 +149,6 @@ def _list_scenario_files(paths: tuple[Path, ...]) -> list[Path]:
 
 def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
     """Print the combined results and coverage of all checked scenarios."""
-    from feitian_sim.experiments.check.coverage import Coverage
-
     coverage = Coverage()
     for checked in results:
         coverage.join(checked.found.coverage)
@@ -163,8 +166,6 @@ def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
 
 
 def _print_coverage(coverage: Coverage) -> None:
-    from feitian_sim.experiments.check.coverage import GROUPS
-
     for group in GROUPS:
         items = [(group, name) for name in coverage.list_names(group)]
         rows = [(item[1], f"{coverage.times[item]:,}", f"{coverage.seeds[item]:,}") for item in items]
@@ -177,8 +178,6 @@ def _print_coverage(coverage: Coverage) -> None:
 
 
 def _dump_coverage(coverage: Coverage) -> dict[str, Any]:
-    from feitian_sim.experiments.check.coverage import GROUPS
-
     counts = {
         group: {
             name: {"times": coverage.times[group, name], "seeds": coverage.seeds[group, name]}
@@ -190,12 +189,6 @@ def _dump_coverage(coverage: Coverage) -> dict[str, Any]:
 
 
 def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything: bool) -> None:
-    from feitian_sim.checking.invariant import LINEARIZABILITY
-    from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, suggest_remedies
-    from feitian_sim.experiments.check.timeouts import checks_recovery
-    from feitian_sim.kernel.shell import format_command
-    from feitian_sim.scenario.invariants import list_invariants
-
     generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
     path = generator.loaded.path
     for saved in kept:

@@ -11,21 +11,16 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_report
 from feitian_sim.cli.study import start
 from feitian_sim.cli.untrusted_input import print_message, report_damaged_results
+lazy from feitian_sim.experiments.compare.compare import Compare, check_metrics, compare_results, resolve_objective
+lazy from feitian_sim.experiments.compare.document import build_document
+lazy from feitian_sim.experiments.results.reader import Results
+lazy from feitian_sim.experiments.results.summary import index_definitions
+lazy from feitian_sim.kernel.measures.diagnostic import Severity, sort_diagnostics
+lazy from feitian_sim.report.commands.compare import describe_comparison
+lazy from feitian_sim.scenario.metrics import build_metric_table
 
 
-class _CompareCommand(click.Command):
-    """Names the replacement of the removed option ``--incidents``."""
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        try:
-            return super().parse_args(ctx, args)
-        except click.NoSuchOption as error:
-            if error.option_name == "--incidents":
-                raise click.UsageError("`feitian compare` has no option --incidents: use `feitian assess FILE`") from None
-            raise
-
-
-@click.command("compare", cls=_CompareCommand, short_help="Compare variants of a scenario under the same random draws.")
+@click.command("compare", short_help="Compare variants of a scenario under the same random draws.")
 @click.argument("paths", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
 @options.vary
 @click.option("--baseline", metavar="VARIANT", help="Variant that the others are compared with. Default: the first.")
@@ -52,8 +47,6 @@ def compare_command(
 
     For the capacity, cost and risks of storage designs, use `feitian assess`.
     """
-    from feitian_sim.experiments.compare.compare import Compare, check_metrics
-
     check_metrics(given["metrics"])
     if precision is None:
         options.reject_unused("without --precision", "of", "max_runs")
@@ -77,14 +70,6 @@ def compare_command(
 
 
 def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, given: dict[str, Any]) -> None:
-    from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
-    from feitian_sim.experiments.compare.document import build_document
-    from feitian_sim.experiments.results.reader import Results
-    from feitian_sim.experiments.results.summary import index_definitions
-    from feitian_sim.kernel.measures.diagnostic import Severity, sort_diagnostics
-    from feitian_sim.report.commands.compare import describe_comparison
-    from feitian_sim.scenario.metrics import build_metric_table
-
     comparison = replace(
         compare_results(paths, baseline), selected=given["metrics"], objective=resolve_objective(objective)
     )

@@ -15,13 +15,28 @@ from feitian_sim.cli.output import format_quantity_lazily, print_footer, print_j
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, use_trust
+lazy from feitian_sim.api.execution import draw
+lazy from feitian_sim.cli.explore import open_in_browser
+lazy from feitian_sim.dayu.plan import PACKAGE, Batch, parse_rack
+lazy from feitian_sim.experiments.results.rollout_history import OpenGate, RolloutHistory, format_upgraded_count
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.experiments.rollouts.rollout import (
+    RolloutResult,
+    Source,
+    apply,
+    list_answers,
+    load_rollout,
+    resume_or_start,
+    roll_back,
+)
+lazy from feitian_sim.kernel.shell import format_command
+lazy from feitian_sim.report.build import build_report
+lazy from feitian_sim.report.console import server
+lazy from feitian_sim.report.formats.terminal import format_screen
+lazy from feitian_sim.scenario.rollouts import PlannedRollout, plan_rollouts
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
-    from feitian_sim.dayu.plan import Batch
-    from feitian_sim.experiments.results.rollout_history import OpenGate, RolloutHistory
-    from feitian_sim.experiments.rollouts.rollout import RolloutResult, Source
-    from feitian_sim.scenario.rollouts import PlannedRollout
 
 ANSWERS = ("go", "pause", "rollback", "stop")
 _ROW = ("role", "version", "batches", "machines", "from", "to", "gates")
@@ -45,12 +60,6 @@ _output = options.create_output_option("Folder for the rollout folder, <name>.ro
 _of_run = options.combine_options(options.quiet, options.no_figures)
 
 
-def _draw(folder: Path) -> list[Path]:
-    from feitian_sim.api.execution import draw
-
-    return draw(folder)
-
-
 @dayu_command.command("plan", short_help="Show the batches of each rollout, without simulating.")
 @click.argument("file", type=click.Path(path_type=Path))
 @_of_scenario
@@ -59,10 +68,6 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...],
 
     A rollout that Dayu would reject is shown with its line, as by `feitian lint`.
     """
-    from feitian_sim.experiments.rollouts.rollout import Source
-    from feitian_sim.kernel.shell import format_command
-    from feitian_sim.scenario.rollouts import plan_rollouts
-
     loaded = Source(file, overrides, data).load()
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
@@ -84,8 +89,6 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...],
 
 def _print_plan(rollout: PlannedRollout) -> None:
     """Print a rollout plan with one row per role, omitting batches that only deliver packages."""
-    from feitian_sim.dayu.plan import PACKAGE, parse_rack
-
     processes = [batch for batch in rollout.batches if not batch.role.endswith(PACKAGE)]
     at, minimum = format_quantity_lazily(rollout.at_ns / 1e9, "s"), format_quantity_lazily(rollout.min_ns / 1e9, "s")
     versions = ", ".join(f"{module} {version}" for module, version in rollout.versions.items())
@@ -151,9 +154,7 @@ def apply_command(
     rollout can be left at any gate and resumed by the same command. Each answer repeats the run up to its gate, and the
     last run has the same digest as a run given all answers in advance.
     """
-    from feitian_sim.experiments.rollouts.rollout import Source, apply
-
-    source, render = Source(file, overrides, data, output), None if no_figures else _draw
+    source, render = Source(file, overrides, data, output), None if no_figures else draw
     given = cast("tuple[Answer, ...]", answers)
     found = _simulate_with_progress(quiet, partial(apply, source, given, render, request=step or bool(answers)))
     while found.kept.gate is not None and not as_json and sys.stdin.isatty():
@@ -169,8 +170,6 @@ def apply_command(
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...], output: Path, as_json: bool) -> None:
     """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, the pending gate, and results."""
-    from feitian_sim.experiments.rollouts.rollout import Source, load_rollout
-
     source = Source(file, overrides, data, output)
     found = load_rollout(source)
     if as_json:
@@ -197,10 +196,8 @@ def rollback_command(
 
     If the run has ended, it continues with a rollout of the previous versions.
     """
-    from feitian_sim.experiments.rollouts.rollout import Source, roll_back
-
     source = Source(file, overrides, data, output)
-    found = _simulate_with_progress(quiet, partial(roll_back, source, None if no_figures else _draw))
+    found = _simulate_with_progress(quiet, partial(roll_back, source, None if no_figures else draw))
     return _print_answer(found, source, as_json)
 
 
@@ -220,12 +217,7 @@ def serve_command(
     Only this computer can reach the page, and it requires the token that is printed here. The answers are stored in the
     rollout folder, as those of `feitian dayu apply --step` are: the two can be mixed.
     """
-    from feitian_sim.cli.explore import open_in_browser
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.experiments.rollouts.rollout import Source, resume_or_start
-    from feitian_sim.report.console import server
-
-    source, render, token = Source(file, overrides, data, output), None if no_figures else _draw, server.generate_token()
+    source, render, token = Source(file, overrides, data, output), None if no_figures else draw, server.generate_token()
     # The port first: the run to the first gate may take long.
     with server.listen_on_loopback(port) as opened:
         found = _simulate_with_progress(quiet, partial(resume_or_start, source, render))
@@ -243,8 +235,6 @@ def serve_command(
 
 
 def _simulate_with_progress(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResult:
-    from feitian_sim.experiments.results.signals import raise_on_signals
-
     with raise_on_signals(), show_progress(quiet) as listener:
         return work(listener)
 
@@ -267,9 +257,6 @@ def _print_answer(found: RolloutResult, source: Source, as_json: bool) -> ExitCo
 
 def _print_run(directory: Path) -> None:
     """Print the report of the run."""
-    from feitian_sim.report.build import build_report
-    from feitian_sim.report.formats.terminal import format_screen
-
     report = build_report(directory)
     click.echo(f"\n{format_screen(report)}")
     print_footer(report, directory)
@@ -286,8 +273,6 @@ def _dump_rollout_result(found: RolloutResult) -> dict[str, Any]:
 
 def _print_rollout(found: RolloutResult, source: Source, *, names_results: bool = False) -> None:
     """Print the stored rollouts and any pending approval gate."""
-    from feitian_sim.experiments.rollouts.rollout import list_answers
-
     kept = found.kept
     rows: list[tuple[str, ...]] = []
     for rollout in kept.rollouts:
@@ -322,9 +307,6 @@ def _tabulate_history(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
 
     Successful package deliveries are omitted.
     """
-    from feitian_sim.dayu.plan import PACKAGE
-    from feitian_sim.experiments.results.rollout_history import format_upgraded_count
-
     shown = [batch for batch in rollout.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     for (role, version, verdict, found), same in groupby(
         shown, key=lambda batch: (batch.role, batch.version, batch.verdict, batch.found)

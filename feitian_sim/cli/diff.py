@@ -1,7 +1,6 @@
 """``feitian diff``: finds the first event that differs between two runs."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -10,9 +9,9 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import check_single_json_folder, print_json
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.replay.diff import Diff
+lazy from feitian_sim.experiments.replay.diff import Diff, diff
+lazy from feitian_sim.experiments.replay.divergence import format_divergence, format_fact
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
 
 
 @click.command("diff", cls=ResultsCommand, short_help="Find the first event that differs between two runs.")
@@ -46,9 +45,6 @@ def _pair_directories(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
 
 
 def _print_difference(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
-    from feitian_sim.experiments.replay.diff import diff
-    from feitian_sim.experiments.results.signals import raise_on_signals
-
     with raise_on_signals(), show_progress(quiet) as listener:
         found = diff(first, second, listener)
     if as_json:
@@ -59,8 +55,6 @@ def _print_difference(first: Path, second: Path, as_json: bool, quiet: bool) -> 
 
 
 def _print(found: Diff) -> None:
-    from feitian_sim.experiments.replay.divergence import format_divergence, format_fact
-
     click.echo(f"A  {found.directories[0]}\nB  {found.directories[1]}")
     for remark in found.remarks:
         click.echo(f"note: {remark}")

@@ -8,6 +8,11 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table
+lazy from feitian_sim.experiments.doctor import examine
+lazy from feitian_sim.experiments.precompile.precompile import compile_loops, is_precompiled
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.kernel.jit.compiled import find_cache_folder
+lazy from feitian_sim.scenario.load import list_data_dirs
 
 
 @click.command("doctor", short_help="Check the environment: versions, folders, disk space.")
@@ -24,9 +29,6 @@ def doctor_command(output: Path, compiles: bool, data: tuple[Path, ...], as_json
         options.reject_unused("with --compile", "output", "data", "as_json")
         _compile_loops()
         return ExitCode.DONE
-    from feitian_sim.experiments.doctor import examine
-    from feitian_sim.scenario.load import list_data_dirs
-
     checks = examine(output, list_data_dirs(data))
     healthy = all(check.ok or not check.required for check in checks)
     if as_json:
@@ -43,10 +45,6 @@ def doctor_command(output: Path, compiles: bool, data: tuple[Path, ...], as_json
 
 
 def _compile_loops() -> None:
-    from feitian_sim.experiments.precompile.precompile import compile_loops, is_precompiled
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.kernel.jit.compiled import find_cache_folder
-
     if not is_precompiled():
         with raise_on_signals():
             compile_loops(lambda step: click.echo(f"compiling loops, {step}", err=True))

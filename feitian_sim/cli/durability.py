@@ -8,6 +8,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.study import start
+lazy from feitian_sim.experiments.planning.commands.durability import Durability
 
 
 @click.command("durability", short_help="Compare policies and codes by durability and repair traffic.")
@@ -29,8 +30,6 @@ def durability_command(
     variant reaches the target, 2 when no variant has an accepted estimate, and 4 when only some have one.
     Each variant has 3 runs by default; `feitian resume` continues a study that was stopped.
     """
-    from feitian_sim.experiments.planning.commands.durability import Durability
-
     given["overrides"] += tuple(
         f"durability.{key}={value}" for key, value in (("horizon", horizon), ("method", method)) if value
     )

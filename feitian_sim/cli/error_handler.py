@@ -11,6 +11,9 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.untrusted_input import PrintableStream, discard_output, print_message
+lazy from feitian_sim.cli.version import format_version
+lazy from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError
+lazy from feitian_sim.kernel.shell import format_command
 
 
 def run_and_report_errors(work: Callable[[], object], *, debug: bool) -> ExitCode:
@@ -52,8 +55,6 @@ def _report_errors(work: Callable[[], object], debug: bool) -> ExitCode:
 
 def explain_error(error: Exception) -> ExitCode:
     """Explain an error on stderr: errors of this package by their message, all others as a bug report."""
-    from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError
-
     notes = getattr(error, "__notes__", ())
     if isinstance(error, InvariantError):
         print_stderr("; ".join([f"an invariant was violated: {error}", *notes]))
@@ -85,9 +86,6 @@ def _report_bug(error: Exception) -> None:
     ours = [frame for frame in frames if "feitian_sim" in frame.filename]
     where = ours[-1] if ours else frames[-1]
     place = where.filename[where.filename.rfind("feitian_sim") :] if ours else where.filename
-    from feitian_sim.cli.version import format_version
-    from feitian_sim.kernel.shell import format_command
-
     notes = "".join(f"  note     {note}\n" for note in getattr(error, "__notes__", ()))
     click.echo(
         "feitian: internal error: this is a bug in feitian. Please report it with these lines:\n"

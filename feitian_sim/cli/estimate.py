@@ -8,6 +8,10 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.output import format_count, format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_step
+lazy from feitian_sim.experiments.estimate.estimate import estimate
+lazy from feitian_sim.experiments.studies.axis_checks import check_overlaps
+lazy from feitian_sim.experiments.studies.study import count_points, resolve_axes
+lazy from feitian_sim.scenario import load
 
 
 @click.command("estimate", short_help="Estimate run time and memory roughly.")
@@ -24,11 +28,6 @@ def estimate_command(
     A pilot run simulates the start of the scenario for about ten seconds. The rest is extrapolated from its rate and the
     number of repairs, so the estimate can be far off if the load changes later. A short run is measured as a whole.
     """
-    from feitian_sim.experiments.estimate.estimate import estimate
-    from feitian_sim.experiments.studies.axis_checks import check_overlaps
-    from feitian_sim.experiments.studies.study import count_points, resolve_axes
-    from feitian_sim.scenario import load
-
     with show_step("simulating a pilot run"):
         loaded = load(file, overrides, runs=runs, data=data)
         found = estimate(loaded)

@@ -5,11 +5,15 @@ from collections.abc import Callable
 from math import inf
 from pathlib import Path
 from typing import Any
+lazy import webbrowser
 
 import click
 
 from feitian_sim.cli.options import parse_seconds
 from feitian_sim.cli.untrusted_input import ResultsCommand
+lazy from feitian_sim.cli.output import shorten_path
+lazy from feitian_sim.report.console.page import write_page
+lazy from feitian_sim.report.data.stored_run import StoredRun
 
 
 def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
@@ -45,8 +49,6 @@ def _parse_time_bound(context: click.Context, option: click.Parameter, text: str
 
 def open_in_browser(address: str) -> None:
     """Open ``address`` in a browser, but only if stdout is a terminal."""
-    import webbrowser
-
     if sys.stdout.isatty() and not webbrowser.open(address):
         click.echo(f"no browser was found: open {address}", err=True)
 
@@ -65,10 +67,6 @@ def explore_command(directory: Path, run: int, from_s: float, to_s: float, outpu
     Disk use over time, CPU use and degraded chunks of single machines are recorded by feitian run FILE --set
     'cluster.sample_machines=["*"]', which leaves the digest as it is.
     """
-    from feitian_sim.cli.output import shorten_path
-    from feitian_sim.report.console.page import write_page
-    from feitian_sim.report.data.stored_run import StoredRun
-
     written = write_page(StoredRun(directory, run), output, from_s, to_s)
     for notice in written.notices:
         click.echo(f"note: {notice}", err=True)

@@ -9,6 +9,16 @@ from feitian_sim.cli import options
 from feitian_sim.cli.explore import run_and_span
 from feitian_sim.cli.output import format_count
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
+lazy from feitian_sim.cli.output import print_json, shorten_path
+lazy from feitian_sim.cli.progress import show_progress, show_step
+lazy from feitian_sim.experiments.replay.call_recording import CallRecording
+lazy from feitian_sim.experiments.replay.repetition import repeat_run
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.experiments.results.store import locate, wrap_os_errors
+lazy from feitian_sim.report.data.stored_run import StoredRun
+lazy from feitian_sim.report.formats.perfetto import check_installed, write_trace
+lazy from feitian_sim.report.formats.sequence import Selection, draw_sequence
+lazy from feitian_sim.report.formats.wfformat import write_job
 
 
 @click.group("export", short_help="Write results in formats of other tools.")
@@ -27,10 +37,6 @@ def export_command() -> None:
 )
 def wfformat_command(directory: Path, job: str | None, output: Path | None) -> None:
     """Write a job from the results folder DIR as a WfFormat document."""
-    from feitian_sim.cli.output import shorten_path
-    from feitian_sim.experiments.results.store import locate, wrap_os_errors
-    from feitian_sim.report.formats.wfformat import write_job
-
     folder = locate(directory)
     with wrap_os_errors(folder):
         path = write_job(folder, job, output)
@@ -84,10 +90,6 @@ def sequence_command(
     The diagram has all calls, replies and one-way messages between the chosen processes, up to 200. A cross marks a
     message that never arrived. Notes show faults and new leaders. Results store no messages, so the run is repeated.
     """
-    from feitian_sim.cli.progress import show_progress
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.report.formats.sequence import Selection, draw_sequence
-
     selection = Selection(from_s=from_s, to_s=to_s, roles=roles, machines=machines)
     with raise_on_signals(), show_progress(quiet) as listener:
         diagram = draw_sequence(directory, run, selection, listener)
@@ -113,14 +115,6 @@ def perfetto_command(
     Machines and their processes are tracks, RPCs are flows from caller to server, and the plots are counters. Faults,
     requests and facts are included. Results store no RPCs, so the run is repeated, which is a little slower than before.
     """
-    from feitian_sim.cli.output import print_json, shorten_path
-    from feitian_sim.cli.progress import show_progress, show_step
-    from feitian_sim.experiments.replay.call_recording import CallRecording
-    from feitian_sim.experiments.replay.repetition import repeat_run
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.report.data.stored_run import StoredRun
-    from feitian_sim.report.formats.perfetto import check_installed, write_trace
-
     check_installed()
     stored, recording = StoredRun(directory, run), CallRecording(from_s, to_s, maximum)
     stored.check_span(from_s, to_s)

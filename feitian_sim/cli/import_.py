@@ -7,10 +7,16 @@ from typing import TYPE_CHECKING
 import click
 
 from feitian_sim.cli.progress import show_step
+lazy from feitian_sim.experiments.importers.ceph import import_ceph
+lazy from feitian_sim.experiments.importers.fio import import_fio
+lazy from feitian_sim.experiments.importers.hdfs import import_hdfs
+lazy from feitian_sim.experiments.importers.kubernetes import import_kubernetes
+lazy from feitian_sim.kernel.shell import format_command
+lazy from feitian_sim.kernel.units import parse_size
+lazy from feitian_sim.pangu.redundancy import Redundancy, parse_redundancy
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
-    from feitian_sim.pangu.redundancy import Redundancy
 
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -38,8 +44,6 @@ def _add_output_options(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _parse_redundancy(_context: click.Context, _option: click.Parameter, name: str | None) -> Redundancy | None:
-    from feitian_sim.pangu.redundancy import parse_redundancy
-
     try:
         return None if name is None else parse_redundancy(name)
     except ValueError as error:
@@ -84,9 +88,6 @@ def ceph_command(
     disk. `ceph osd tree` has only weights, so state its data with --data. A tree has no pools, so state its rule with
     --redundancy and --failure-domain.
     """
-    from feitian_sim.experiments.importers.ceph import import_ceph
-    from feitian_sim.kernel.units import parse_size
-
     try:
         data_bytes = None if data is None else parse_size(data)
     except ValueError as error:
@@ -122,8 +123,6 @@ def hdfs_command(
     force: bool,
 ) -> None:
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
-    from feitian_sim.experiments.importers.hdfs import import_hdfs
-
     with show_step("reading the dump"):
         imported = import_hdfs(files, disks, redundancy=redundancy, failure_domain=failure_domain)
     _write(imported, output, force, ("assess", "--quick"))
@@ -135,8 +134,6 @@ def hdfs_command(
 @_add_output_options
 def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, force: bool) -> None:
     """Import `kubectl get nodes -o json`: zones, cores, memory and GPUs."""
-    from feitian_sim.experiments.importers.kubernetes import import_kubernetes
-
     with show_step("reading the dump"):
         imported = import_kubernetes(files, all_nodes=all_nodes)
     _write(imported, output, force, ("run",))
@@ -154,8 +151,6 @@ def _write(
 
     ``command`` has the words that import other disks of the same files, without their options.
     """
-    from feitian_sim.kernel.shell import format_command
-
     if not output.name:
         raise click.UsageError("-o needs a file name, such as scenario.yaml")
     paths = imported.write(output, force=force)
@@ -176,8 +171,6 @@ def fio_command(files: tuple[Path, ...], preset: str | None, output: Path, force
 
     Prints each measurement beside the same run on the simulated disk, and writes a scenario with that disk.
     """
-    from feitian_sim.experiments.importers.fio import import_fio
-
     with show_step("fitting the disk model"):
         fitted = import_fio(files, preset)
     click.echo("\n".join(fitted.comparison))

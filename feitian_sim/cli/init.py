@@ -2,12 +2,15 @@
 
 import re
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
-if TYPE_CHECKING:
-    from feitian_sim.experiments.shipped_scenarios import ShippedScenario
+lazy from feitian_sim.experiments.results.confinement import make_folder, write_file
+lazy from feitian_sim.experiments.results.store import wrap_os_errors
+lazy from feitian_sim.experiments.shipped_scenarios import SCHEMA, ShippedScenario, find_shipped_scenario
+lazy from feitian_sim.kernel.settings.datasets import describe_data_source
+lazy from feitian_sim.kernel.settings.shipped_files import locate_folder
+lazy from feitian_sim.kernel.shell import format_command
 
 #: The description of each template. Its source is ``templates/NAME.yaml``, unless :data:`_EXAMPLES` names an example.
 TEMPLATES = {
@@ -62,13 +65,6 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
     """
     if template is not None and example is not None:
         raise click.UsageError("give --template or --example, not both")
-    from feitian_sim.experiments.results.confinement import make_folder, write_file
-    from feitian_sim.experiments.results.store import wrap_os_errors
-    from feitian_sim.experiments.shipped_scenarios import SCHEMA, find_shipped_scenario
-    from feitian_sim.kernel.settings.datasets import describe_data_source
-    from feitian_sim.kernel.settings.shipped_files import locate_folder
-    from feitian_sim.kernel.shell import format_command
-
     template = template or "quickstart"
     source = _resolve_template(template) if example is None else find_shipped_scenario(example)
     target = _choose_target_file(place, f"{template}.yaml" if example is None else source.path.name)
@@ -92,8 +88,6 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
 
 
 def _resolve_template(name: str) -> ShippedScenario:
-    from feitian_sim.experiments.shipped_scenarios import ShippedScenario, find_shipped_scenario
-
     return (
         find_shipped_scenario(_EXAMPLES[name]) if name in _EXAMPLES else ShippedScenario(name, _FOLDER / f"{name}.yaml")
     )

@@ -1,16 +1,19 @@
 """``feitian lint`` and ``feitian show``: check or resolve scenario files without running them."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
-
-if TYPE_CHECKING:
-    from feitian_sim.kernel.problem import Problem
+lazy from feitian_sim.kernel.number_format import pluralize
+lazy from feitian_sim.kernel.problem import Position, Problem
+lazy from feitian_sim.runtime.lint import ScenarioProblems
+lazy from feitian_sim.scenario import load
+lazy from feitian_sim.scenario.lint.batched_limits import list_memory_problems
+lazy from feitian_sim.scenario.lint.input_summaries import summarize_inputs
+lazy from feitian_sim.scenario.resolved import dump_data
 
 _FILE = click.Path(path_type=Path)
 _TRUST_HELP = "Execute the Python code that the scenario names, to check its classes and their options."
@@ -27,13 +30,6 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tupl
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
     """
-    from feitian_sim.kernel.number_format import pluralize
-    from feitian_sim.kernel.problem import Position, Problem
-    from feitian_sim.runtime.lint import ScenarioProblems
-    from feitian_sim.scenario import load
-    from feitian_sim.scenario.lint.batched_limits import list_memory_problems
-    from feitian_sim.scenario.lint.input_summaries import summarize_inputs
-
     problems: list[tuple[str, Problem]] = []
     inputs = []
     for file in files:
@@ -95,16 +91,12 @@ def show_command(
 
     Python code that the scenario names (file.py:Class) is not executed without --trust.
     """
-    from feitian_sim.scenario import load
-
     loaded = load(file, overrides, seed, runs, data)
     for problem in loaded.unchecked:
         click.echo(f"{problem.position}: note: {problem.message}", err=True)
     if only_hash:
         click.echo(loaded.config_hash)
     elif as_json:
-        from feitian_sim.scenario.resolved import dump_data
-
         print_json({"schema_version": 1, "config_hash": loaded.config_hash, "scenario": dump_data(loaded.scenario)})
     else:
         click.echo(loaded.format_resolved_yaml(), nl=False)

@@ -4,66 +4,83 @@ import atexit
 import gc
 import os
 import sys
-from importlib import import_module
+from collections.abc import Callable
 from typing import NoReturn
+lazy from difflib import get_close_matches
 
 import click
 
 from feitian_sim.cli.error_handler import run_and_report_errors
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.trust import Trust, enable_announcements, use_trust
+lazy from feitian_sim.cli.assess import assess_command
+lazy from feitian_sim.cli.check import check_command
+lazy from feitian_sim.cli.compare import compare_command
+lazy from feitian_sim.cli.completion import completion_command
+lazy from feitian_sim.cli.dayu import dayu_command
+lazy from feitian_sim.cli.diff import diff_command
+lazy from feitian_sim.cli.doctor import doctor_command
+lazy from feitian_sim.cli.durability import durability_command
+lazy from feitian_sim.cli.estimate import estimate_command
+lazy from feitian_sim.cli.explore import explore_command
+lazy from feitian_sim.cli.export import export_command
+lazy from feitian_sim.cli.import_ import import_command
+lazy from feitian_sim.cli.init import init_command
+lazy from feitian_sim.cli.lint import lint_command, show_command
+lazy from feitian_sim.cli.reference import explain_command, list_command, schema_command
+lazy from feitian_sim.cli.report import report_command
+lazy from feitian_sim.cli.resume import resume_command, status_command
+lazy from feitian_sim.cli.run import run_command
+lazy from feitian_sim.cli.sensitivity import sensitivity_command
+lazy from feitian_sim.cli.sweep import sweep_command
+lazy from feitian_sim.cli.validate import validate_command
+lazy from feitian_sim.cli.verify import verify_command
+lazy from feitian_sim.cli.version import format_version
+lazy from feitian_sim.cli.why import why_command
 
-#: The subcommands by purpose, each with its module and its line in ``--help``, so that help imports none of them.
-GROUPS: dict[str, dict[str, tuple[str, str]]] = {
+#: The subcommands by purpose, each with what imports it and its line in ``--help``, so that help imports none of them.
+GROUPS: dict[str, dict[str, tuple[Callable[[], click.Command], str]]] = {
     "Write a scenario": {
-        "init": ("feitian_sim.cli.init", "Write an example scenario to start from."),
-        "import": ("feitian_sim.cli.import_", "Write a scenario from a dump of your cluster or disk."),
-        "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
-        "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
-        "estimate": ("feitian_sim.cli.estimate", "Estimate run time and memory roughly."),
+        "init": (lambda: init_command, "Write an example scenario to start from."),
+        "import": (lambda: import_command, "Write a scenario from a dump of your cluster or disk."),
+        "lint": (lambda: lint_command, "Check scenario files without running them."),
+        "show": (lambda: show_command, "Print a scenario with all defaults and settings filled in."),
+        "estimate": (lambda: estimate_command, "Estimate run time and memory roughly."),
     },
     "Simulate": {
-        "run": ("feitian_sim.cli.run", "Run a scenario and write its results."),
-        "sweep": ("feitian_sim.cli.sweep", "Run a scenario at all combinations of the values on its axes."),
-        "compare": ("feitian_sim.cli.compare", "Compare variants of a scenario under the same random draws."),
-        "sensitivity": ("feitian_sim.cli.sensitivity", "Find the settings and defaults that move a result most."),
-        "resume": ("feitian_sim.cli.resume", "Continue a study that was stopped."),
-        "status": ("feitian_sim.cli.resume", "Show the progress of a study."),
-        "dayu": ("feitian_sim.cli.dayu", "Plan and execute rollouts of new versions, also step by step."),
+        "run": (lambda: run_command, "Run a scenario and write its results."),
+        "sweep": (lambda: sweep_command, "Run a scenario at all combinations of the values on its axes."),
+        "compare": (lambda: compare_command, "Compare variants of a scenario under the same random draws."),
+        "sensitivity": (lambda: sensitivity_command, "Find the settings and defaults that move a result most."),
+        "resume": (lambda: resume_command, "Continue a study that was stopped."),
+        "status": (lambda: status_command, "Show the progress of a study."),
+        "dayu": (lambda: dayu_command, "Plan and execute rollouts of new versions, also step by step."),
     },
     "Plan capacity": {
-        "assess": ("feitian_sim.cli.assess", "Assess storage designs: survival, capacity, cost, risk and repair."),
-        "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability and repair traffic."),
+        "assess": (lambda: assess_command, "Assess storage designs: survival, capacity, cost, risk and repair."),
+        "durability": (lambda: durability_command, "Compare policies and codes by durability and repair traffic."),
     },
     "Inspect results": {
-        "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
-        "explore": ("feitian_sim.cli.explore", "Inspect a run in the browser: racks, plots, events, stories."),
-        "why": ("feitian_sim.cli.why", "Find out why something happened: its causes, back to the fault."),
-        "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
+        "report": (lambda: report_command, "Draw the figures and the HTML page of results again."),
+        "explore": (lambda: explore_command, "Inspect a run in the browser: racks, plots, events, stories."),
+        "why": (lambda: why_command, "Find out why something happened: its causes, back to the fault."),
+        "export": (lambda: export_command, "Write results in formats of other tools."),
     },
     "Test and reproduce": {
-        "check": ("feitian_sim.cli.check", "Search for failures under random faults, with many seeds."),
-        "validate": ("feitian_sim.cli.validate", "Compare simulated results with published ones."),
-        "verify": ("feitian_sim.cli.verify", "Run a result again and compare the digests."),
-        "diff": ("feitian_sim.cli.diff", "Find the first event that differs between two runs."),
+        "check": (lambda: check_command, "Search for failures under random faults, with many seeds."),
+        "validate": (lambda: validate_command, "Compare simulated results with published ones."),
+        "verify": (lambda: verify_command, "Run a result again and compare the digests."),
+        "diff": (lambda: diff_command, "Find the first event that differs between two runs."),
     },
     "Reference and setup": {
-        "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
-        "explain": ("feitian_sim.cli.reference", "Explain a label of a screen, a term, a key, a metric or an id."),
-        "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),
-        "doctor": ("feitian_sim.cli.doctor", "Check the environment: versions, folders, disk space."),
-        "completion": ("feitian_sim.cli.completion", "Print the completion script for bash, zsh or fish."),
+        "list": (lambda: list_command, "List scenarios, faults, policies, workloads, metrics and more."),
+        "explain": (lambda: explain_command, "Explain a label of a screen, a term, a key, a metric or an id."),
+        "schema": (lambda: schema_command, "Print the JSON Schema of scenario files, for editors."),
+        "doctor": (lambda: doctor_command, "Check the environment: versions, folders, disk space."),
+        "completion": (lambda: completion_command, "Print the completion script for bash, zsh or fish."),
     },
 }
 COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.items()}
-#: Removed subcommands and their replacements.
-_REPLACED = {
-    "plan": "feitian assess FILE --buy-for 2years",
-    "plan --find": "feitian sweep FILE --set KEY=VALUE,VALUE,...",
-    "place": "feitian assess FILE --quick",
-    "plot": "feitian report --figures-only DIR",
-    "version": "feitian --version",
-}
 
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
@@ -86,20 +103,12 @@ class Commands(click.Group):
         """The subcommand with that name."""
         if cmd_name not in COMMANDS:
             return None
-        module, _ = COMMANDS[cmd_name]
-        command = getattr(import_module(module), f"{cmd_name}_command")
-        assert isinstance(command, click.Command)
-        return command
+        load_command, _ = COMMANDS[cmd_name]
+        return load_command()
 
     def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
         """Find the subcommand; for an unknown one, suggest the most similar."""
-        if args and args[0] in _REPLACED:
-            with_options = (f"{args[0]} {argument.partition('=')[0]}" for argument in args[1:])
-            removed = next((command for command in with_options if command in _REPLACED), args[0])
-            raise click.UsageError(f"there is no command {removed!r}: use `{_REPLACED[removed]}`")
         if args and args[0] not in COMMANDS and not args[0].startswith("-"):
-            from difflib import get_close_matches
-
             near = get_close_matches(args[0], COMMANDS, n=1)
             hint = f", did you mean {near[0]!r}?" if near else f" (commands: {', '.join(COMMANDS)})"
             raise click.UsageError(f"there is no command {args[0]!r}{hint}", ctx)
@@ -140,8 +149,6 @@ def feitian(ctx: click.Context, debug: bool) -> None:
 
 def _print_version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
     if wanted and not ctx.resilient_parsing:
-        from feitian_sim.cli.version import format_version
-
         click.echo(format_version())
         ctx.exit()
 

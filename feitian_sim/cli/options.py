@@ -8,6 +8,7 @@ import click
 from click.core import ParameterSource
 
 from feitian_sim.trust import Trust, use_trust
+lazy from feitian_sim.kernel.units import SECOND, parse_duration
 
 Command = Callable[..., Any]
 Decorator = Callable[[Command], Command]
@@ -46,8 +47,6 @@ def parse_seconds(_: click.Context, option: click.Parameter, text: str | None) -
     """Return the value of an option such as ``--to 20m`` in seconds; None if the option is not given."""
     if text is None:
         return None
-    from feitian_sim.kernel.units import SECOND, parse_duration
-
     try:
         return parse_duration(text) / SECOND
     except ValueError as error:

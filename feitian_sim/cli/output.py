@@ -11,6 +11,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 import click
+lazy from rich import box
+lazy from rich.console import Console
+lazy from rich.table import Table
+
+lazy from feitian_sim.experiments.results.ownership import CONSOLE_FILE
+lazy from feitian_sim.kernel import number_format
+lazy from feitian_sim.kernel.number_format import format_quantity
+lazy from feitian_sim.report.formats.terminal import WIDTH, format_footer, format_screen
 
 if TYPE_CHECKING:
     from feitian_sim.report.model import Report
@@ -26,8 +34,6 @@ def print_json(document: object) -> None:
 
 def print_report(report: Report, *, everything: bool = False) -> None:
     """Print a report without its footer: with ``everything``, also its details."""
-    from feitian_sim.report.formats.terminal import WIDTH, format_screen
-
     width = min(_MAX_TERMINAL_WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
     is_coloured = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
     click.echo(format_screen(report, width=width, everything=everything, is_coloured=is_coloured))
@@ -43,8 +49,6 @@ def is_piped() -> bool:
 
 def print_footer(report: Report, directory: Path) -> None:
     """Print the last lines of a screen: the pages in the results folder ``directory``, and the commands to use next."""
-    from feitian_sim.experiments.results.ownership import CONSOLE_FILE
-    from feitian_sim.report.formats.terminal import format_footer
 
     def show_if_present(name: str) -> str | None:
         return shorten_path(directory / name) if (directory / name).is_file() else None
@@ -77,10 +81,6 @@ def print_table(
 
     Cells that are too wide for the terminal wrap, except in the columns in ``commands``, which are meant to be pasted.
     """
-    from rich import box
-    from rich.console import Console
-    from rich.table import Table
-
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
     for number, column in enumerate(columns):
         justify: Literal["right", "left"] = "right" if number in right else "left"
@@ -101,13 +101,9 @@ def format_quantity_lazily(value: float | None, unit: str = "") -> str:
 
     The lazy import keeps ``--help`` from loading numpy.
     """
-    from feitian_sim.kernel.number_format import format_quantity
-
     return format_quantity(value, unit)
 
 
 def format_count(count: int, noun: str) -> str:
     """Return a count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
-    from feitian_sim.kernel import number_format
-
     return number_format.pluralize(count, noun)

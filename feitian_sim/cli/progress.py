@@ -5,15 +5,13 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from operator import attrgetter
 from time import monotonic
-from typing import TYPE_CHECKING
 
 import click
 
 from feitian_sim.cli.status_line import has_terminal, show_status
 from feitian_sim.cli.untrusted_input import print_message
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.runs.progress import Listener
+lazy from feitian_sim.experiments.runs.progress import ACTIVITY, Listener
+lazy from feitian_sim.kernel.jit.compiled import set_compilation_listener
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
@@ -30,9 +28,6 @@ def show_step(step: str, quiet: bool = False) -> Iterator[None]:
 
     Also say once that loops are being compiled. With ``quiet``, show nothing. Blocks must not be nested.
     """
-    from feitian_sim.experiments.runs.progress import ACTIVITY
-    from feitian_sim.kernel.jit.compiled import set_compilation_listener
-
     is_compiling = False
     has_printed_note = False
 
@@ -73,8 +68,6 @@ def open_progress_listener[P](
 
     ``describe`` returns the fraction done and a label. Without a terminal, lines are at least ``every_s`` apart.
     """
-    from feitian_sim.experiments.runs.progress import ACTIVITY
-
     last_s = monotonic()
     is_terminal = has_terminal()
 

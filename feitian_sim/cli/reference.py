@@ -1,17 +1,26 @@
 """``feitian list``, ``explain`` and ``schema``: reference documentation generated from config models."""
 
-from typing import TYPE_CHECKING
+lazy from dataclasses import asdict, astuple
 
 import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.output import print_json, print_table
-from feitian_sim.cli.untrusted_input import print_message
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.shipped_scenarios import ShippedScenario
-    from feitian_sim.scenario.reference.explain import Explanation
-    from feitian_sim.scenario.reference.search import Entry
+lazy from feitian_sim.experiments.planning.risk.figures import METRICS as DURABILITY_FIGURES
+lazy from feitian_sim.experiments.shipped_scenarios import ShippedScenario, list_shipped_scenarios
+lazy from feitian_sim.kernel import ScenarioError
+lazy from feitian_sim.scenario.design_rows import DESIGN_ROWS
+lazy from feitian_sim.scenario.invariants import list_invariants
+lazy from feitian_sim.scenario.metrics import build_metric_table
+lazy from feitian_sim.scenario.plugins.components import list_components
+lazy from feitian_sim.scenario.reference.explain import Explanation, explain
+lazy from feitian_sim.scenario.reference.glossary import CHOICES, ROLES, list_meanings
+lazy from feitian_sim.scenario.reference.labels import explain_label
+lazy from feitian_sim.scenario.reference.preset_list import list_presets
+lazy from feitian_sim.scenario.reference.schema import build_scenario_schema
+lazy from feitian_sim.scenario.reference.search import Entry, list_entries, search
+lazy from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
+lazy from feitian_sim.shennong.metric_catalogue import METRICS
 
 KINDS = (
     "scenarios",
@@ -59,38 +68,22 @@ def _choose_columns(kind: str) -> tuple[str, ...]:
 
 def _list_rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "scenarios":
-        from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
-
         return [(found.id, _summarize_scenario(found)) for found in list_shipped_scenarios()]
     if kind == "presets":
-        from feitian_sim.scenario.reference.preset_list import list_presets
-
         return [(preset.name, preset.key, preset.meaning) for preset in list_presets()]
     if kind == "roles":
-        from feitian_sim.scenario.reference.glossary import ROLES
-
         return list(ROLES.items())
     if kind == "metrics":
-        from feitian_sim.scenario.design_rows import DESIGN_ROWS
-        from feitian_sim.scenario.metrics import build_metric_table
-
         of_runs = [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in build_metric_table()]
         return [*of_runs, *((row.name, row.unit, row.definition) for row in DESIGN_ROWS.values())]
     if kind == "gauges":
-        from feitian_sim.scenario.subsystems import GAUGES
-        from feitian_sim.shennong.metric_catalogue import METRICS
-
         return [(name, entry.unit, entry.definition) for table in (METRICS, GAUGES) for name, entry in table.items()]
     if kind == "invariants":
-        from feitian_sim.scenario.invariants import list_invariants
-
         return sorted((item.id, item.name, item.claim) for item in list_invariants())
     if kind == "components":
         return _list_components()
     if kind == "policies":
         return _list_policies()
-    from feitian_sim.scenario.reference.explain import explain
-
     found = explain("faults" if kind == "faults" else "load").inside
     return sorted((name, meaning.replace("``", "")) for name, meaning in found)
 
@@ -101,9 +94,6 @@ def _summarize_scenario(scenario: ShippedScenario) -> str:
 
 
 def _list_components() -> list[tuple[str, ...]]:
-    from feitian_sim.scenario.plugins.components import list_components
-    from feitian_sim.scenario.subsystems import SUBSYSTEMS
-
     return [
         (
             name,
@@ -115,8 +105,6 @@ def _list_components() -> list[tuple[str, ...]]:
 
 
 def _list_policies() -> list[tuple[str, ...]]:
-    from feitian_sim.scenario.reference.glossary import CHOICES
-
     # Placement policies are the most requested; the others are prefixed with their kind.
     prefixes = {
         key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES
@@ -143,25 +131,17 @@ def explain_command(key: str, as_json: bool) -> None:
     Labels and terms, such as p99, "time degraded" or MTTR, are found in upper or lower case. Any word that is no key or
     id is also searched for in all names and descriptions.
     """
-    from dataclasses import asdict
-
-    from feitian_sim.kernel import ScenarioError
-    from feitian_sim.scenario.reference.labels import explain_label
-
     found = explain_label(key)
     matches: list[Entry] = []
     try:
         found = (*_find_explanations(key), *found)
-    except ScenarioError as error:
-        # A dotted path was meant as a key, and an old name has an exact answer.
+    except ScenarioError:
+        # A dotted path was meant as a key.
         is_path = "." in key.rstrip(".*") and " " not in key
-        is_renamed = " was renamed to " in str(error)
-        if not is_path and not is_renamed:
+        if not is_path:
             matches = _search(key)
         if not found and not matches:
             raise
-        if is_renamed:
-            print_message(f"note: {error}")
     if as_json:
         document: dict[str, object] = {"schema_version": 1}
         if found:
@@ -177,17 +157,12 @@ def explain_command(key: str, as_json: bool) -> None:
 
 
 def _search(query: str) -> list[Entry]:
-    from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
-    from feitian_sim.scenario.reference.search import Entry, list_entries, search
-
     examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in list_shipped_scenarios())
     return search(query, [*list_entries(), *examples])
 
 
 def _print_matches(matches: list[Entry]) -> None:
     """Print the best matches of a search."""
-    from dataclasses import astuple
-
     click.echo("\nThese mention it; `feitian explain NAME` explains each.\n")
     print_table(("name", "kind", "meaning"), [astuple(match) for match in matches[:_MATCHES]])
     if len(matches) > _MATCHES:
@@ -195,15 +170,8 @@ def _print_matches(matches: list[Entry]) -> None:
 
 
 def _find_explanations(key: str) -> tuple[Explanation, ...]:
-    from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
-    from feitian_sim.kernel import ScenarioError
-    from feitian_sim.scenario.reference.explain import Explanation
-    from feitian_sim.scenario.reference.glossary import list_meanings
-
     if key.startswith("durability.") or " " in key:
-        from feitian_sim.experiments.planning.risk.figures import METRICS
-
-        for figure in METRICS:
+        for figure in DURABILITY_FIGURES:
             if key.casefold() in (figure.name, figure.label.casefold()):
                 kind = "a figure of `feitian durability`"
                 return (Explanation(figure.name, kind, figure.unit, "", "", figure.definition),)
@@ -221,6 +189,4 @@ def _find_explanations(key: str) -> tuple[Explanation, ...]:
 @click.command("schema", short_help="Print the JSON Schema of scenario files, for editors.")
 def schema_command() -> None:
     """Print the JSON Schema: `feitian schema > feitian.schema.json`."""
-    from feitian_sim.scenario.reference.schema import build_scenario_schema
-
     print_json(build_scenario_schema())

@@ -1,17 +1,21 @@
 """``feitian report``: draws the figures and the HTML report of existing results."""
 
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.progress import show_step
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
+lazy from feitian_sim.cli.output import shorten_path
+lazy from feitian_sim.experiments.kinds import read_study_kind
+lazy from feitian_sim.experiments.results.store import locate, wrap_os_errors
+lazy from feitian_sim.report.figures.drawing.builder import Layout
+lazy from feitian_sim.report.figures.drawing.fonts import note_missing_characters
+lazy from feitian_sim.report.figures.study.catalogue import explain_missing_figure
+lazy from feitian_sim.report.render import render, report
 
 FORMATS = ("svg", "pdf", "png")
 _KINDS_OVER_TIME = ("run", "sweep", "compare")
@@ -69,10 +73,6 @@ def report_command(
         raise click.UsageError("--bin is 0: give a positive time, such as 500ms")
     if end_s is not None and end_s <= (start_s or 0.0):
         raise click.UsageError(f"--to is {end_s:g}s: give a time after the start of the axes, {start_s or 0:g}s")
-    from feitian_sim.report.figures.drawing.builder import Layout
-    from feitian_sim.report.figures.drawing.fonts import note_missing_characters
-    from feitian_sim.report.render import render, report
-
     layout = Layout(start_s=start_s, end_s=end_s, bin_s=bin_s)
     has_times = layout != Layout()
     draw_figures = partial(render, formats=formats or FORMATS, width_in=width_in)
@@ -85,18 +85,11 @@ def report_command(
 
 
 def _check_has_time_axes(directory: Path) -> None:
-    from feitian_sim.experiments.kinds import read_study_kind
-    from feitian_sim.experiments.results.store import locate
-
     if read_study_kind(locate(directory)).name not in _KINDS_OVER_TIME:
         raise click.UsageError(f"{directory} has no figure over simulated time: leave out --from, --to and --bin")
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:
-    from feitian_sim.cli.output import shorten_path
-    from feitian_sim.experiments.results.store import locate, wrap_os_errors
-    from feitian_sim.report.figures.study.catalogue import explain_missing_figure
-
     folder = locate(directory)
     with wrap_os_errors(folder), show_step(f"drawing the figures of {shorten_path(folder)}"):
         paths = draw(folder)

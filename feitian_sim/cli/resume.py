@@ -11,6 +11,11 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import check_single_json_folder, format_count, format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.study import execute
 from feitian_sim.cli.untrusted_input import ResultsCommand
+lazy from feitian_sim.cli.output import shorten_path
+lazy from feitian_sim.experiments.kinds import resume
+lazy from feitian_sim.experiments.studies.request import read_plan
+lazy from feitian_sim.experiments.studies.status import list_stopped_studies, locate_study, read_status
+lazy from feitian_sim.kernel.shell import format_command
 
 
 @click.command("resume", cls=ResultsCommand, short_help="Continue a study that was stopped.")
@@ -22,12 +27,6 @@ def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     wrote it, the study starts again, and the earlier results are kept beside it. With several folders, the finished
     ones are skipped.
     """
-    from feitian_sim.cli.output import shorten_path
-    from feitian_sim.experiments.kinds import resume
-    from feitian_sim.experiments.studies.request import read_plan
-    from feitian_sim.experiments.studies.status import list_stopped_studies, locate_study, read_status
-    from feitian_sim.kernel.shell import format_command
-
     left = [folder for folder in directories if len(directories) == 1 or read_status(folder).state != "finished"]
     check_single_json_folder(left, given["as_json"])
     if not left:
@@ -51,9 +50,6 @@ def status_command(directories: tuple[Path, ...], as_json: bool) -> None:
 
 
 def _print_status(directory: Path, as_json: bool) -> None:
-    from feitian_sim.experiments.studies.status import read_status
-    from feitian_sim.kernel.shell import format_command
-
     found = read_status(directory)
     if as_json:
         print_json(found.dump())

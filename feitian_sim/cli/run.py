@@ -8,6 +8,8 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.study import start
+lazy from feitian_sim.experiments.studies.run import Run
+lazy from feitian_sim.scenario import load
 
 
 @click.command("run", short_help="Run a scenario and write its results.")
@@ -26,8 +28,6 @@ def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, b
 
     Python code that FILE names (file.py:Class) is executed with your permissions, and its files are printed.
     """
-    from feitian_sim.experiments.studies.run import Run
-
     dropping = _list_keep_going_overrides(file, given["overrides"], given["data"]) if keep_going else ()
     given["overrides"] += (*dropping, *["baseline=true"] * baseline)
     return start(Run(events="lines" if event_lines else "checkpoints" if events else ""), file, given)
@@ -35,8 +35,6 @@ def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, b
 
 def _list_keep_going_overrides(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...]) -> list[str]:
     """Return the overrides for ``--keep-going``, which make job and failure traces skip unparsable rows."""
-    from feitian_sim.scenario import load
-
     scenario = load(file, overrides=overrides, data=data).scenario
     loads = [f"load[{at}]" for at, workload in enumerate(scenario.load) if hasattr(workload, "on_bad_row")]
     faults = [

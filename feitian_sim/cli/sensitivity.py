@@ -8,6 +8,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.study import start
+lazy from feitian_sim.experiments.sensitivity.study import Sensitivity
 
 
 @click.command("sensitivity", short_help="Find the settings and defaults that move a result most.")
@@ -24,6 +25,4 @@ def sensitivity_command(file: Path, metric: str | None, keys: tuple[str, ...], m
     draws a tornado plot. With variants it also says whether their ranking survives. Settings of known direction are
     screened in groups; what was not screened is listed.
     """
-    from feitian_sim.experiments.sensitivity.study import Sensitivity
-
     return start(Sensitivity(metric=metric, keys=keys, max_runs=max_runs), file, given)

@@ -10,9 +10,17 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import format_quantity_lazily, is_piped, print_footer, print_json, print_report, print_table
 from feitian_sim.cli.progress import show_progress, show_step
 from feitian_sim.cli.untrusted_input import print_message
+lazy from feitian_sim.api.execution import build_execution
+lazy from feitian_sim.experiments.estimate.estimate import PILOT_S
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
+lazy from feitian_sim.experiments.studies.runner import run_study
+lazy from feitian_sim.kernel.problem import Position
+lazy from feitian_sim.report.build import build_report
+lazy from feitian_sim.runtime.lint import ScenarioProblems
+lazy from feitian_sim.scenario.source.overrides import locate_override, split_axes
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
     from feitian_sim.experiments.studies.result import Execution, StudyResult
     from feitian_sim.experiments.studies.study import Study
     from feitian_sim.kernel.measures.diagnostic import Diagnostic
@@ -25,9 +33,6 @@ _PILOT_POINTS = 8
 
 def request_of(params: StudyKind, file: Path, given: dict[str, Any]) -> StudyRequest:
     """Return the request for the ``given`` options of a command. ``--set`` can name an axis if the command has --vary."""
-    from feitian_sim.experiments.studies.request import StudyRequest
-    from feitian_sim.scenario.source.overrides import split_axes
-
     overrides = given["overrides"]
     axes: dict[str, tuple[str, ...]] = {}
     if "varied" in given:
@@ -45,11 +50,6 @@ def request_of(params: StudyKind, file: Path, given: dict[str, Any]) -> StudyReq
 
 def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
     """Run a study with the ``given`` options of a command, and print its result."""
-    from feitian_sim.experiments.studies.runner import run_study
-    from feitian_sim.kernel.problem import Position
-    from feitian_sim.runtime.lint import ScenarioProblems
-    from feitian_sim.scenario.source.overrides import locate_override
-
     try:
         request = request_of(params, file, given)
         if given.get("dry_run"):
@@ -65,10 +65,6 @@ def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
 
 def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dict[str, Any]) -> ExitCode:
     """Call ``work`` with the execution that the options describe, print its result, and return the exit code."""
-    from feitian_sim.api.execution import build_execution
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.report.build import build_report
-
     as_json = given["as_json"]
     progress = ExitStack()
     printed: list[Diagnostic] = []
@@ -112,8 +108,6 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
 
 def _print_dry_run(params: StudyKind, study: Study, jobs: int | None, as_json: bool, quiet: bool) -> ExitCode:
     """Print the planned runs and their estimated cost."""
-    from feitian_sim.experiments.estimate.estimate import PILOT_S
-
     jobs = jobs or params.choose_jobs(study)
     variants, count = list(study.variants.values()), len(study.points)
     # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.

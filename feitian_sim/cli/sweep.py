@@ -8,6 +8,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.study import start
+lazy from feitian_sim.experiments.sweep.sweep import Sweep
 
 
 @click.command("sweep", short_help="Run a scenario at all combinations of the values on its axes.")
@@ -21,6 +22,4 @@ def sweep_command(file: Path, **given: Any) -> ExitCode:
 
     All points use the same random draws. The exit code is 4 when some runs failed, 1 when an expectation did not hold.
     """
-    from feitian_sim.experiments.sweep.sweep import Sweep
-
     return start(Sweep(), file, given)

@@ -11,6 +11,8 @@ from typing import Any, TextIO
 
 import click
 
+lazy from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError
+
 #: C0 and C1 control characters, except tab and line ends. A terminal executes them: OSC 52 writes to the clipboard.
 _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)")
 #: The styles of a report on a terminal: reset, bold, dim, red, green and yellow. None of them can hide or move text.
@@ -84,8 +86,6 @@ def report_damaged_results(folders: Sequence[Path]) -> Iterator[None]:
     Any value in any file may be missing or of another type, and the hashes in the manifest prove nothing, because
     whoever changes a file can update them. Errors in a repeated simulation are still reported as bugs.
     """
-    from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError
-
     try:
         yield
     except FeitianError, click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError, MemoryError:

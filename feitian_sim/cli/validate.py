@@ -3,7 +3,6 @@
 from contextlib import closing
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -12,9 +11,19 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import print_message
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.validation.validate import Validated
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
+lazy from feitian_sim.experiments.runs.progress import ACTIVITY
+lazy from feitian_sim.experiments.shipped_scenarios import list_validation_files
+lazy from feitian_sim.experiments.validation.agreement import count_agreement
+lazy from feitian_sim.experiments.validation.validate import (
+    FAILED,
+    GAP,
+    LEFT_OUT,
+    VERDICTS,
+    Validated,
+    count_verdicts,
+    validate_all,
+)
 
 
 @click.command("validate", short_help="Compare simulated results with published ones.")
@@ -42,12 +51,6 @@ def validate_command(
     grown by more than the tolerance. A validation whose published trace is missing is skipped, with the reason; the exit
     code is then 2 if it was requested by name, or if no other one ran.
     """
-    from feitian_sim.experiments.results.signals import raise_on_signals
-    from feitian_sim.experiments.runs.progress import ACTIVITY
-    from feitian_sim.experiments.shipped_scenarios import list_validation_files
-    from feitian_sim.experiments.validation.agreement import count_agreement
-    from feitian_sim.experiments.validation.validate import count_verdicts, validate_all
-
     rows: list[Validated] = []
     paths = list_validation_files(names)
     with (
@@ -80,8 +83,6 @@ def validate_command(
 
 
 def _print(all_rows: list[Validated], counts: dict[str, dict[str, int]]) -> None:
-    from feitian_sim.experiments.validation.validate import FAILED, GAP, LEFT_OUT, VERDICTS
-
     rows = [row for row in all_rows if row.not_expressed is None]
     has_methods = any(row.method for row in rows)
     print_table(

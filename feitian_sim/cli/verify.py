@@ -1,7 +1,6 @@
 """``feitian verify``: repeats the runs of a results folder and compares their digests."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -10,9 +9,8 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import check_single_json_folder, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.replay.verify import Verification
+lazy from feitian_sim.experiments.replay.verify import Verification, verify
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
 
 _VERDICTS = {
     "verified": "verified",
@@ -43,9 +41,6 @@ def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) ->
 
 
 def _verify_and_print(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
-    from feitian_sim.experiments.replay.verify import verify
-    from feitian_sim.experiments.results.signals import raise_on_signals
-
     with raise_on_signals(), show_progress(quiet) as listener:
         verification = verify(directory, listener)
     if as_json:

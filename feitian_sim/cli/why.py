@@ -1,7 +1,6 @@
 """``feitian why``: prints the causal chain of an event in a finished run."""
 
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
@@ -10,9 +9,8 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import format_quantity_lazily, print_json, print_table
 from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.replay.why import Why
+lazy from feitian_sim.experiments.replay.why import Why, list_examples, why
+lazy from feitian_sim.experiments.results.signals import raise_on_signals
 
 
 @click.command("why", cls=ResultsCommand, short_help="Find out why something happened: its causes, back to the fault.")
@@ -36,9 +34,6 @@ def why_command(
     the start. Without an option it prints example queries. A ROW is the number of a row in the table of a kind of facts,
     DIR/runs/base/run=0000/facts/KIND.parquet, counted from 0: in Python the index of feitian_sim.load(DIR).table(KIND).
     """
-    from feitian_sim.experiments.replay.why import why
-    from feitian_sim.experiments.results.signals import raise_on_signals
-
     given = [
         (what, name) for what, name in (("request", request), ("job", job), ("chunk", chunk), ("fact", fact)) if name
     ]
@@ -71,8 +66,6 @@ def _print(found: Why, unfolded: bool) -> None:
 
 
 def _print_examples(directory: Path, run: int, as_json: bool) -> ExitCode:
-    from feitian_sim.experiments.replay.why import list_examples
-
     found = list_examples(directory, run)
     if as_json:
         print_json({"schema_version": 1, "examples": [{"option": option, "what": what} for option, what in found]})

@@ -8,6 +8,9 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+lazy from matplotlib import font_manager
+lazy from packaging.requirements import Requirement
+
 from feitian_sim.experiments.precompile.precompile import is_precompiled
 from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
 from feitian_sim.kernel import EnvironmentFailure
@@ -48,8 +51,6 @@ def _check_python() -> Check:
 
 
 def _check_packages() -> list[Check]:
-    from packaging.requirements import Requirement
-
     try:
         lines = metadata.requires("feitian-sim") or []
     except metadata.PackageNotFoundError:
@@ -104,8 +105,6 @@ def _check_traces(data_dirs: Iterable[Path]) -> Check:
 
 
 def _check_fonts() -> Check:
-    from matplotlib import font_manager
-
     try:
         path = font_manager.findfont("DejaVu Sans", fallback_to_default=False)
     except ValueError:

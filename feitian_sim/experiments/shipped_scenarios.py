@@ -12,6 +12,7 @@ from ruamel.yaml.error import YAMLError
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.shipped_files import list_matching_names, locate_folder
 from feitian_sim.kernel.shell import format_command
+lazy from feitian_sim.runtime.lint import format_suggestion
 
 VALIDATION = "validation"
 SCHEMA = "feitian.schema.json"
@@ -122,8 +123,6 @@ def list_validation_files(names: tuple[str, ...] = ()) -> list[Path]:
     An argument that ends in ``.yaml`` or ``.yml`` is a path. Any other is the name of a shipped validation (``mm1`` or
     ``validation/mm1``) or, failing that, a path.
     """
-    # Imported here: the package takes a second to load, and a listing does not need it.
-    from feitian_sim.runtime.lint import format_suggestion
 
     def list_validations() -> dict[str, Path]:
         return {path.stem: path for path in sorted((locate_folder() / VALIDATION).glob("*.yaml"))}

@@ -36,6 +36,7 @@ from feitian_sim.kernel.units import format_rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, find_nearest
 from feitian_sim.runtime.option_lint import Rule, check_ineffective_keys
+lazy from feitian_sim.workloads.traces import FORMATS
 
 
 @runtime_checkable
@@ -399,8 +400,6 @@ def check_services_fit(scenario: LintContext) -> Iterator[Problem]:
 
 
 def _get_duration_basis(trace_format: str) -> str:
-    from feitian_sim.workloads.traces import FORMATS
-
     return FORMATS[trace_format].duration_of
 
 

@@ -10,6 +10,7 @@ from bisect import bisect_right
 from functools import cached_property
 from itertools import pairwise
 from typing import Annotated, Any, Literal
+lazy from math import gamma
 
 import numpy as np
 import numpy.typing as npt
@@ -141,8 +142,6 @@ class Weibull[Q: int](Distribution):
 
     def compute_mean(self) -> float:
         """See :meth:`Distribution.compute_mean`."""
-        from math import gamma
-
         return float(self.scale) * gamma(1.0 + 1.0 / self.shape)
 
 

@@ -3,6 +3,9 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
+lazy import duckdb
+lazy import pyarrow as pa
+
 #: A statement that needs more memory fails, instead of the process. Source: the default memory of an ODPS worker.
 MEMORY_BYTES = 2 << 30
 #: Size of the input, and of the result, up to which a result is cached; and the number of cached results.
@@ -16,8 +19,6 @@ def open_sql_connection() -> Any:
     statement can enable them (https://duckdb.org/docs/stable/operations_manual/securing_duckdb/overview). It uses one
     thread and UTC, so that a query returns the same rows in the same order on every machine.
     """
-    import duckdb  # heavy: imported where it is used
-
     connection = duckdb.connect(
         config={
             "threads": 1,
@@ -61,8 +62,6 @@ class CachedQueries:
 
 
 def _serialize(table: Any) -> bytes:
-    import pyarrow as pa
-
     sink = pa.BufferOutputStream()
     with pa.ipc.new_stream(sink, table.schema) as writer:
         writer.write_table(table)

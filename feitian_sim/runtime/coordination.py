@@ -17,9 +17,15 @@ from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, create_quorum_choice, log_window, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_loss
+lazy from feitian_sim.nuwa import facts, messages
+lazy from feitian_sim.nuwa.invariants import create_invariants
+lazy from feitian_sim.nuwa.member_changes import MemberChanges
+lazy from feitian_sim.nuwa.messages import list_error_codes
+lazy from feitian_sim.nuwa.wiring import NuwaCell
+lazy from feitian_sim.paxos.election_timer import ElectionTimer
+lazy from feitian_sim.runtime.coordination_limits import LOAD_LIMITS
 
 if TYPE_CHECKING:
-    from feitian_sim.nuwa.wiring import NuwaCell
     from feitian_sim.runtime.cell_context import CellContext
 
 ROLE = "nuwa.server"
@@ -28,9 +34,6 @@ _OPERATOR_PORT = 7204
 
 def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     """Build the Nuwa service. Its servers start last, once all initial sessions and files are prepared."""
-    from feitian_sim.nuwa.member_changes import MemberChanges
-    from feitian_sim.nuwa.wiring import NuwaCell
-
     nuwa = NuwaCell(
         context.datacenter, context.kuafu, context.identities, context.machines(ROLE), config, context.quorums[ROLE]
     )
@@ -127,27 +130,23 @@ NUWA = Subsystem(
         show_if_positive("nuwa.locks_lost_count", "Locks lost"),
     ),
     build=build,
-    invariants="feitian_sim.nuwa.invariants:create_invariants",
+    facts=lambda: (facts,),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
     roles={ROLE: one_per_rack("servers", place=1, has_first_leader=True)},
     quorums=(ROLE,),
     resources=(
         ResourceType("nuwa_apply", "Nuwa's apply thread", "nuwa.apply_cpu"),
         log_window("nuwa", "Nuwa log"),
     ),
-    load_limits="feitian_sim.runtime.coordination_limits:LOAD_LIMITS",
+    load_limits=lambda: LOAD_LIMITS,
     choices=(create_quorum_choice("nuwa"),),
     decisions=lambda tables: describe_log_catch_ups("nuwa", tables),
     health=lambda cell: inspect_log(ROLE, cell.group),
     cost=lambda cell: cell.measure_cost(),
     features=lambda config, _: ("members",) if config.changes_members else (),
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
-    components=(
-        ComponentKind(
-            "election_timer",
-            "feitian_sim.paxos.election_timer:ElectionTimer",
-            explicit_only="its masters hold no elections",
-        ),
-    ),
+    components=(ComponentKind("election_timer", lambda: ElectionTimer, explicit_only="its masters hold no elections"),),
     metrics=(
         create_elections_metric(system="nuwa", title="Nuwa", group=_LEADERSHIP.group),
         _LEADERSHIP.create_metric(),
@@ -156,7 +155,8 @@ NUWA = Subsystem(
     load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
     periods=_LEADERSHIP.list_periods,
     diagnose=_diagnose,
+    # A string, since this layer must not import the workloads.
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,
-    error_codes_in="feitian_sim.nuwa.messages:list_error_codes",
+    error_codes_in=lambda: list_error_codes,
 )

@@ -16,10 +16,12 @@ from feitian_sim.kernel.plugin_errors import require_with, require_yield
 from feitian_sim.kernel.units import parse_computed_duration
 from feitian_sim.workloads.facts import CustomLoadStarted, RequestEnded
 from feitian_sim.workloads.paced_config import PacedLoad
+lazy from feitian_sim.checking.user_models import UserModel
+lazy from feitian_sim.workloads.history_verdict import judge_histories
+lazy from feitian_sim.workloads.load_driver import Ended, LoadDriver
 
 if TYPE_CHECKING:
     from feitian_sim.workloads.context import LoadContext
-    from feitian_sim.workloads.load_driver import Ended
     from feitian_sim.workloads.named_operations import NamedOperation, OperationRecorder
 
 __all__ = ["CustomLoad", "CustomRequests", "LoadReference", "Register", "is_controller"]
@@ -108,9 +110,7 @@ class CustomRequests:
 
     def setup(self, context: LoadContext) -> None:
         """Create the driver, and set up the user's load."""
-        # Reading a scenario imports this module, and must not import the platform.
-        from feitian_sim.checking.user_models import UserModel
-        from feitian_sim.workloads.load_driver import LoadDriver
+        # Not a lazy import: pydantic would load it for the annotation in CustomLoad, whenever a scenario is read.
         from feitian_sim.workloads.named_operations import OperationRecorder
 
         self._sim = context.sim
@@ -148,8 +148,6 @@ class CustomRequests:
 
     def judge_history(self) -> None:
         """After the run, raise InvariantViolated unless the model, if there is one, explains all operations."""
-        from feitian_sim.workloads.history_verdict import judge_histories
-
         if self._model is not None:
             judge_histories(self._sim, self._name, self._model, self._recorder.by_key.values())
 

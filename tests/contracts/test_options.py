@@ -355,7 +355,7 @@ def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys
         "quantities": [{**quantity, "class": "analytic", "given": {"kuafu.retry.attempts": "9"}}],
     }
     queue.write_text(f"{queue.read_text()}validation: {json.dumps(validation)}\n", encoding="utf-8")
-    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.list_validation_files", lambda _: [queue])
+    monkeypatch.setattr("feitian_sim.cli.validate.list_validation_files", lambda _: [queue])
     invoke(["validate", "-q"])
     assert "kuafu.retry.attempts has no effect" in capsys.readouterr().err
 

@@ -28,6 +28,7 @@ from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.model_support import list_batched
+lazy from feitian_sim.fuxi.job.metrics import list_failure_reasons
 
 #: With more segments, a report has no table of phases.
 MAX_SEGMENTS = 16
@@ -161,6 +162,4 @@ def _count_job_failures(tables: Tables) -> Counter[str]:
     """Return the number of failed jobs by reason. Fuxi is imported only if a job has ended."""
     if not tables.count("fuxi.app_ended"):
         return Counter()
-    from feitian_sim.fuxi.job.metrics import list_failure_reasons
-
     return Counter(list_failure_reasons(tables))

@@ -12,8 +12,11 @@ from dataclasses import dataclass
 from functools import lru_cache
 from hashlib import blake2b
 from typing import Literal
+lazy import warnings
 
 import numpy as np
+lazy from scipy.optimize import brentq
+lazy from scipy.stats import bootstrap, multivariate_t
 
 from feitian_sim.experiments.results.statistics import (
     CONFIDENCE,
@@ -88,10 +91,6 @@ def estimate_difference(name: str, ours: Sequence[float], baseline: Sequence[flo
 
 def bootstrap_mean_interval(name: str, values: Sequence[float], confidence: float) -> tuple[float, float] | None:
     """Return the mean's BCa bootstrap interval, seeded by ``name``; None if the values are too similar."""
-    import warnings
-
-    from scipy.stats import bootstrap
-
     seed = int.from_bytes(blake2b(name.encode(), digest_size=8).digest(), "big")
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
@@ -117,9 +116,6 @@ def compute_critical_value(variants: int, freedom: int, confidence: float = CONF
     alone = compute_t_quantile((1 + confidence) / 2, freedom)
     if variants == 1:
         return alone
-    from scipy.optimize import brentq
-    from scipy.stats import multivariate_t
-
     shape = np.full((variants, variants), 0.5) + 0.5 * np.eye(variants)
     law = multivariate_t(shape=shape, df=freedom)
     edge = np.ones(variants)

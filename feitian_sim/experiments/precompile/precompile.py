@@ -13,6 +13,8 @@ from pathlib import Path
 from feitian_sim.experiments.results.confinement import write_file
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.jit.compiled import find_cache_folder, hash_values, set_compile_mode
+lazy from feitian_sim.scenario import build
+lazy from feitian_sim.scenario.load import load_text
 
 _PACKAGE = Path(__file__).absolute().parents[2]
 
@@ -37,9 +39,6 @@ def compile_loops(notify: Callable[[str], None]) -> None:
 
     Raises EnvironmentFailure if no folder for the cache is writable, or numba is disabled.
     """
-    from feitian_sim.scenario import build
-    from feitian_sim.scenario.load import load_text
-
     if (folder := find_cache_folder()) is None:
         raise EnvironmentFailure("compiled loops cannot be kept: set NUMBA_CACHE_DIR to a writable folder")
     if os.environ.get("NUMBA_DISABLE_JIT") == "1":

@@ -10,12 +10,11 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from io import StringIO
 from itertools import chain
-from typing import TYPE_CHECKING, TextIO
+from typing import TextIO
+
+lazy import pandas as pd
 
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 #: The fixed columns of overview.csv: those before the variants, and the one after them.
 OVERVIEW_KEYS, OVERVIEW_NOTE = ("section", "metric", "label", "unit"), "note"
@@ -117,8 +116,6 @@ def _unescape_cell(cell: str) -> str:
 
 def _split_columns(text: str) -> tuple[list[str], list[list[str]]]:
     """Return the names of the columns, and the cells of each, without the escapes."""
-    import pandas as pd
-
     # The header is read as a row, since pandas would rename columns that have the same name.
     table = pd.read_csv(StringIO(text), header=None, dtype=object, na_filter=False)
     columns = [[_unescape_cell(cell) for cell in cells.tolist()] for _, cells in table.items()]
@@ -126,21 +123,15 @@ def _split_columns(text: str) -> tuple[list[str], list[list[str]]]:
 
 
 def _join_columns(names: list[str], columns: list[pd.Series]) -> pd.DataFrame:
-    import pandas as pd
-
     return pd.DataFrame(dict(enumerate(columns))).set_axis(names, axis="columns")
 
 
 def _parse_texts(cells: list[str], empty_text: str | None) -> pd.Series:
-    import pandas as pd
-
     return pd.Series([cell or empty_text for cell in cells], dtype="str")
 
 
 def _parse_values(cells: list[str], name: str, empty_text: str | None) -> pd.Series:
     """Return the cells of the column ``name`` as numbers or booleans if they all are such, and otherwise as text."""
-    import pandas as pd
-
     distinct = set(cells)
     if distinct and all(map(_INTEGER.fullmatch, distinct)):
         return pd.Series([int(cell) for cell in cells])

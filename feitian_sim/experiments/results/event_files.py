@@ -12,6 +12,10 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+lazy import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.parquet as pq
+
 from feitian_sim.experiments.results.confinement import open_atomic_binary
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder
 from feitian_sim.kernel.tracing.event_names import EventName
@@ -28,8 +32,6 @@ def create_recorder(what: str) -> EventRecorder | None:
 
 def write_events(folder: Path, recorder: EventRecorder) -> None:
     """Write the event trace of a finished run into the run's folder."""
-    import pyarrow as pa  # heavy: imported where it is used
-
     recorder.finish()
     numbers, times, chains = zip(*recorder.checkpoints, strict=True)
     _write(folder / CHECKPOINTS, {"number": pa.array(numbers), "time_ns": pa.array(times), "chain": pa.array(chains)})
@@ -45,9 +47,6 @@ def write_events(folder: Path, recorder: EventRecorder) -> None:
 
 
 def _build_line_columns(recorder: EventRecorder) -> dict[str, Any]:
-    import numpy as np
-    import pyarrow as pa
-
     times, which = (np.frombuffer(column, dtype=np.int64) for column in recorder.get_columns())
     columns = {"number": pa.array(np.arange(len(times)) + recorder.first), "time_ns": pa.array(times)}
     names = recorder.names
@@ -62,9 +61,6 @@ def _build_line_columns(recorder: EventRecorder) -> dict[str, Any]:
 
 
 def _write(path: Path, columns: dict[str, Any]) -> None:
-    import pyarrow as pa
-    import pyarrow.parquet as pq
-
     table = pa.table(columns)
     texts = [field.name for field in table.schema if not pa.types.is_integer(field.type)]
     deltas = {name: "DELTA_BINARY_PACKED" for name in table.column_names if name not in texts}
@@ -104,8 +100,6 @@ class StoredEvents:
 
     def read_lines(self, first: int, end: int) -> Sequence[EventLine]:
         """Return the stored events numbered from ``first`` up to ``end`` (exclusive)."""
-        import pyarrow.parquet as pq
-
         wanted = [("number", ">=", first), ("number", "<", end)]
         with _reject_unreadable(self.folder / LINES) as path:
             rows = pq.read_table(path, filters=wanted).to_pydict()
@@ -117,8 +111,6 @@ class StoredEvents:
 
 
 def _read_columns(path: Path) -> dict[str, list[Any]]:
-    import pyarrow.parquet as pq
-
     with _reject_unreadable(path):
         columns: dict[str, list[Any]] = pq.read_table(path).to_pydict()
     return columns
@@ -126,8 +118,6 @@ def _read_columns(path: Path) -> dict[str, list[Any]]:
 
 @contextmanager
 def _reject_unreadable(path: Path) -> Iterator[Path]:
-    import pyarrow as pa
-
     try:
         yield path
     except (OSError, pa.ArrowException) as error:

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import pyarrow.parquet as pq
 
 from feitian_sim.experiments.results.confinement import join_child
 from feitian_sim.experiments.results.stored_files import open_facts
@@ -164,8 +165,6 @@ class FactLookup:
         """The columns of each table."""
         if self._tables is not None:
             return {kind: frozenset(columns) for kind, columns in self._tables.items()}
-        import pyarrow.parquet as pq
-
         paths = sorted(self._folder.glob("*.parquet"))
         return {path.stem: frozenset(pq.ParquetFile(path).schema_arrow.names) for path in paths}
 

@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Floats, Tables
+lazy from feitian_sim.fuxi.job.metrics import list_open_jobs, measure_completions, read_submissions
 
 PHASES = ("wait", "start", "read", "shuffle", "compute", "write", "other")
 _WAIT = PHASES.index("wait")
@@ -70,8 +71,6 @@ def measure_job_durations(tables: Tables) -> JobDurations:
     # A run without jobs does not import Fuxi.
     if not tables.count("fuxi.job_sent") and not tables.count("fuxi.app_submitted"):
         return JobDurations(succeeded_s={}, unfinished_s={})
-    from feitian_sim.fuxi.job.metrics import list_open_jobs, measure_completions
-
     ages_s = {job: tables.duration_s - submitted_s for job, submitted_s in list_open_jobs(tables).items()}
     return JobDurations(succeeded_s=measure_completions(tables), unfinished_s=ages_s)
 
@@ -107,8 +106,6 @@ class _JobFacts:
     """The facts about the times of jobs. A *period* is the index of a row of ``fuxi.task_phases``."""
 
     def __init__(self, tables: Tables) -> None:
-        from feitian_sim.fuxi.job.metrics import read_submissions
-
         self._duration_s = tables.duration_s
         self.submitted_s = read_submissions(tables)
         self._placed_s = _find_first_s(tables, "fuxi.master_placed", "app")

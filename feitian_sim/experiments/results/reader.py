@@ -10,7 +10,9 @@ results, reading facts raises an error.
 from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import pandas as pd
 
 from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.csv_tables import load_table
@@ -31,9 +33,6 @@ from feitian_sim.kernel.measures.diagnostic import (
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import read_columns
 from feitian_sim.runtime.lint import format_suggestion
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 #: The folders of the runs of ``feitian run``, and of its run without faults.
 BASE, BASELINE = "base", "baseline"
@@ -128,8 +127,6 @@ class StudyFolder:
 
         Raises EnvironmentFailure if a table does not have the hash that the manifest records.
         """
-        import pandas as pd
-
         self._files.check_folder()
         if kind not in self.kinds:
             raise KeyError(f"no fact of kind {kind!r} happened{format_suggestion(kind, self.kinds)}")
@@ -144,8 +141,6 @@ class StudyFolder:
     @property
     def segments(self) -> pd.DataFrame:
         """The content of segments.csv: a row for each variant, run, load and segment; empty without requests."""
-        import pandas as pd
-
         self._files.check_folder()
         if not (path := join_inside(self.directory.absolute(), SEGMENTS_FILE)).is_file():
             return pd.DataFrame(columns=list(SEGMENT_COLUMNS))

@@ -10,7 +10,11 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+lazy from scipy.special import stdtrit
+lazy from scipy.stats import binomtest
+
 from feitian_sim.kernel.measures.metric import AtLeast, get_upper_bound
+lazy from feitian_sim.scenario.metrics import build_metric_table
 
 CONFIDENCE = 0.95
 
@@ -44,8 +48,6 @@ def mean(values: Sequence[float]) -> float:
 
 def compute_t_quantile(probability: float, freedom: int) -> float:
     """Return a quantile of Student's t distribution with ``freedom`` degrees of freedom."""
-    from scipy.special import stdtrit  # scipy.stats takes over a second to import
-
     return float(stdtrit(freedom, probability))
 
 
@@ -102,8 +104,6 @@ def compute_metric_interval(name: str, values: Sequence[float]) -> tuple[float, 
 
 
 def _is_share(name: str) -> bool:
-    from feitian_sim.scenario.metrics import build_metric_table
-
     try:
         metric, statistic = build_metric_table().split(name)
     except ValueError:
@@ -121,7 +121,5 @@ def compute_wilson_interval(hits: int, trials: int, confidence: float = CONFIDEN
         # One-sided: the proportion at which this many identical outcomes have a probability of 5 %.
         edge = min(1.0, -math.log(1 - confidence) / trials)
         return (0.0, edge) if hits == 0 else (1.0 - edge, 1.0)
-    from scipy.stats import binomtest  # over a second of import
-
     bounds = binomtest(hits, trials).proportion_ci(confidence, method="wilson")
     return float(bounds.low), float(bounds.high)

@@ -4,9 +4,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import numpy as np
+lazy import pandas as pd
 
 from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.results.reader import StudyFolder
@@ -17,9 +17,6 @@ from feitian_sim.kernel.measures.metric import Column, Floats
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.workload_metrics import list_workloads
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 
 class RequestOutcome(IntEnum):
@@ -109,8 +106,6 @@ def describe_requests(workload: str, requests: LoadRequests, *, is_withheld: boo
 
 def tabulate_requests(study: StudyFolder) -> pd.DataFrame:
     """Return the requests of all runs of a study. Raises EnvironmentFailure if their facts are missing or changed."""
-    import pandas as pd
-
     outcome_names = np.array([outcome.name.lower() for outcome in RequestOutcome], dtype=object)
     frames = []
     for folder, variant in study.list_intact_runs().items():

@@ -23,18 +23,18 @@ from feitian_sim.experiments.results.stored_scenario import (
 )
 from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, build_study
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.cores import count_usable_cores
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.scenario.lint.batched_limits import estimate_max_jobs
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.in_memory import InMemory
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import NEEDS_TRUST, Trust, get_trust_level
+lazy from feitian_sim.experiments.estimate.estimate import Estimated, estimate
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.estimate.estimate import Estimated
     from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
     from feitian_sim.scenario import Loaded
-from feitian_sim.kernel.cores import count_usable_cores
-from feitian_sim.scenario.lint.batched_limits import estimate_max_jobs
 
 
 class StudyKind(BaseModel, ABC):
@@ -78,8 +78,6 @@ class StudyKind(BaseModel, ABC):
 
     def estimate_point(self, variant: Loaded, pilot_s: float) -> Estimated:
         """Estimate the cost of all tasks of one variant, with a pilot run of ``pilot_s`` CPU seconds."""
-        from feitian_sim.experiments.estimate.estimate import estimate
-
         return estimate(variant, pilot_s)
 
     def has_several_tasks(self, study: Study) -> bool:

@@ -42,6 +42,7 @@ from feitian_sim.scenario.validation_config import (
     read_reference_value,
     resolve_unit,
 )
+lazy from feitian_sim.experiments.planning.risk.published import Estimator
 
 #: Changes to the scenario file, in the form of ``--set``.
 Variant = tuple[str, ...]
@@ -255,8 +256,6 @@ def _estimate_durability(loaded: Loaded, validation: ValidationConfig, data: tup
             requested.setdefault(list_variants(published)[0], {})[place] = published.estimate
     if not requested:
         return {}
-    from feitian_sim.experiments.planning.risk.published import Estimator
-
     estimator, rows = Estimator(), {}
     for given, wanted in requested.items():
         # The variants do without this section, which may have hundreds of rows to check each time.

@@ -1,16 +1,12 @@
 """The graph of a job's tasks: cycles and order."""
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    import networkx as nx
+lazy import networkx as nx
 
 
 def build_graph(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
     """Build a directed graph with an edge from each task to each task that depends on it."""
-    import networkx as nx  # A tenth of all imports, so only where there are jobs.
-
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_nodes_from(after)
     graph.add_edges_from((other, name) for name, others in after.items() for other in others)
@@ -19,8 +15,6 @@ def build_graph(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
 
 def describe_cycle(after: Mapping[str, Sequence[str]]) -> str:
     """Return an error message that describes a dependency cycle, or "" if there is none."""
-    import networkx as nx
-
     graph = build_graph(after)
     if nx.is_directed_acyclic_graph(graph):
         return ""
@@ -32,7 +26,5 @@ def describe_cycle(after: Mapping[str, Sequence[str]]) -> str:
 
 def sort_tasks(after: Mapping[str, Sequence[str]]) -> list[str]:
     """Return the tasks in topological order, breaking ties by their order in the job description."""
-    import networkx as nx
-
     place = {name: number for number, name in enumerate(after)}
     return list(nx.lexicographical_topological_sort(build_graph(after), key=lambda name: place[name]))

@@ -18,6 +18,8 @@ from typing import Any
 
 import numpy as np
 import numpy.typing as npt
+lazy import pyarrow as pa
+lazy import pyarrow.parquet as pq
 
 from feitian_sim.kernel.facts import Fact, FactBus
 from feitian_sim.kernel.measures.columns import BLOCK_ROWS, Columns
@@ -190,9 +192,6 @@ def _intern_strings(column: Column) -> Column:
 
 def _merge(parts: Sequence[Mapping[str, Column] | Path], path: Path) -> None:
     """Write the rows of ``parts`` as one file with row groups of equal size, holding one group at a time."""
-    import pyarrow as pa  # heavy: imported where it is used
-    import pyarrow.parquet as pq
-
     sources = [part if isinstance(part, Path) else _build_table(part) for part in parts]
     # They differ only where a field of a user's fact is None in a whole part.
     schemas = (pq.read_schema(part) if isinstance(part, Path) else part.schema for part in sources)
@@ -211,8 +210,6 @@ def _merge(parts: Sequence[Mapping[str, Column] | Path], path: Path) -> None:
 
 def write_columns(path: Path, columns: Mapping[str, Column]) -> Path:
     """Write columns as one Parquet file."""
-    import pyarrow.parquet as pq
-
     path.parent.mkdir(parents=True, exist_ok=True)
     pq.write_table(_build_table(columns), path, compression="zstd")
     return path
@@ -244,8 +241,6 @@ def open_columns(path: Path, check: Callable[[], None] = lambda: None) -> Mappin
 
 
 def _open_parquet(path: Path) -> Any:
-    import pyarrow.parquet as pq
-
     return pq.ParquetFile(path, pre_buffer=False)
 
 
@@ -270,8 +265,6 @@ def _join_pieces(pieces: Iterable[Column], count: int) -> Column:
 
 
 def _build_table(columns: Mapping[str, Column]) -> Any:
-    import pyarrow as pa
-
     return pa.table({name: _to_arrow(column) for name, column in columns.items()})
 
 
@@ -280,8 +273,6 @@ def _build_table(columns: Mapping[str, Column]) -> Any:
 
 
 def _to_arrow(column: Column) -> Any:
-    import pyarrow as pa
-
     buffers: list[Any]
     if column.dtype in (np.int64, np.float64):
         buffers = [np.ascontiguousarray(column)]
@@ -299,8 +290,6 @@ def _to_arrow(column: Column) -> Any:
 
 
 def _from_arrow(array: Any) -> Column:
-    import pyarrow as pa
-
     if (
         not len(array)
         or array.null_count

@@ -27,6 +27,7 @@ from feitian_sim.report.sections.purchase import (
     tabulate_settings,
 )
 from feitian_sim.report.sections.single_runs import TITLE
+lazy from feitian_sim.report.figures.study.designs import DesignPlots, draw_designs
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -91,8 +92,6 @@ def _describe_purchase(table: DesignTable) -> Report:
 
 def create_plotter(folder: Path) -> Plotter:
     """Return what draws the figures of a results folder by name."""
-    from feitian_sim.report.figures.study.designs import DesignPlots
-
     return DesignPlots(_read_table(folder))
 
 
@@ -105,8 +104,6 @@ def _read_table(folder: Path) -> DesignTable:
 
 
 def _draw_figures(table: DesignTable, width_in: float | None) -> Gallery:
-    from feitian_sim.report.figures.study.designs import draw_designs
-
     return draw_designs(table, width_in)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from feitian_sim.experiments.planning.commands.durability import COST, Durability
 from feitian_sim.experiments.planning.risk.figures import describe_methods, format_method
@@ -25,9 +25,8 @@ from feitian_sim.report.model import Cell, Heading, Listing, Priority, Report, R
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
 from feitian_sim.report.sections.intervals import format_interval
 from feitian_sim.report.sections.single_runs import Measure, SingleRun, format_repeat_command, tabulate_runs
-
-if TYPE_CHECKING:
-    from feitian_sim.report.figures.drawing.gallery import Gallery
+lazy from feitian_sim.report.figures.drawing.gallery import Gallery, draw_at_fixed_width
+lazy from feitian_sim.report.figures.study.durability import FIGURES
 
 #: ``durability.json``, or an object in it.
 Part = Mapping[str, Any]
@@ -72,9 +71,6 @@ def build_report(folder: Path) -> Report:
 
 
 def _draw(document: Part, width_in: float | None) -> Gallery:
-    from feitian_sim.report.figures.drawing.gallery import draw_at_fixed_width
-    from feitian_sim.report.figures.study.durability import FIGURES
-
     return draw_at_fixed_width(FIGURES, document, width_in)
 
 

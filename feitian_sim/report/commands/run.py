@@ -6,8 +6,7 @@ The Summary and the Expectations cover all runs. Everything else is of run 0, an
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
-from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from feitian_sim.experiments.answer.text import get_system_title
 from feitian_sim.experiments.results.job_times import measure_job_times
@@ -40,14 +39,14 @@ from feitian_sim.report.sections.workloads import (
     tabulate_operations,
     tabulate_phases,
 )
-
-if TYPE_CHECKING:
-    from feitian_sim.report.figures.drawing.gallery import Gallery
+lazy from feitian_sim.report.figures.drawing.gallery import Gallery, draw_gallery
+lazy from feitian_sim.report.figures.drawing.style import COLUMN_IN
+lazy from feitian_sim.report.figures.run import SUBJECTS
 
 #: A run can have twenty figures, and each format draws a figure again.
 _PNG_COUNT = 3
 #: The headings of the figures that are not about one system.
-_SUBJECT_TITLES = MappingProxyType(
+_SUBJECT_TITLES = frozendict(
     {"loads": "Workloads", "workloads": "Workloads", "show": "Metrics named in show", "plugin": "Metrics of plug-ins"}
 )
 
@@ -158,8 +157,6 @@ def _list_links(data: RunData, results: Results) -> Iterator[Link]:
 
 
 def _group_figures() -> dict[str, list[str]]:
-    from feitian_sim.report.figures.run import SUBJECTS
-
     groups: dict[str, list[str]] = {}
     for subject, names in SUBJECTS.items():
         groups.setdefault(_SUBJECT_TITLES.get(subject) or get_system_title(subject), []).extend(names)
@@ -167,7 +164,4 @@ def _group_figures() -> dict[str, list[str]]:
 
 
 def _draw(data: RunData, width_in: float | None) -> Gallery:
-    from feitian_sim.report.figures.drawing.gallery import draw_gallery
-    from feitian_sim.report.figures.drawing.style import COLUMN_IN
-
     return draw_gallery(data, width_in or COLUMN_IN)

@@ -14,6 +14,7 @@ from feitian_sim.report.commands.sweep import read_finished
 from feitian_sim.report.model import Cell, Heading, Listing, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.single_runs import Measure, SingleRun, format_repeat_command, tabulate_runs
 from feitian_sim.report.sections.variants import LOWER_BOUND_LEGEND
+lazy from feitian_sim.report.figures.study.tornado import draw_gallery
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -108,6 +109,4 @@ def _list_commands(folder: Path, findings: Findings) -> Listing:
 
 
 def _draw(folder: Path, width_in: float | None) -> Gallery:
-    from feitian_sim.report.figures.study.tornado import draw_gallery
-
     return draw_gallery(folder, width_in)

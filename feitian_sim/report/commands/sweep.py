@@ -13,6 +13,7 @@ from feitian_sim.report.data.variant_table import Part, VariantTable, read_sweep
 from feitian_sim.report.model import Report, Table, Text
 from feitian_sim.report.sections.single_runs import Measure, tabulate_stored_runs
 from feitian_sim.report.sections.variants import explain_marks, list_failures, tabulate_intervals, tabulate_variants
+lazy from feitian_sim.report.figures.study.catalogue import draw_study
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -71,8 +72,6 @@ def read_finished(folder: Path, name: str) -> dict[str, Any]:
 
 def draw_figures(kind: str, folder: Path, width_in: float | None) -> Gallery:
     """Draw the figures of a sweep or a comparison."""
-    from feitian_sim.report.figures.study.catalogue import draw_study
-
     return draw_study(kind, folder, width_in)
 
 

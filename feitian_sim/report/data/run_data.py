@@ -11,6 +11,9 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
+lazy from ruamel.yaml import YAML
+lazy from ruamel.yaml.error import YAMLError
+
 from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import withhold_copy_times
@@ -137,8 +140,6 @@ class RunData:
 
 def read_scenario(folder: Path) -> Mapping[str, Any]:
     """Return the resolved scenario of a results folder as data; empty if it has none. Raises EnvironmentFailure."""
-    from ruamel.yaml.error import YAMLError
-
     path = folder / "scenario.resolved.yaml"
     try:
         loaded = deepcopy(_parse_yaml(path.read_text(encoding="utf-8"))) if path.is_file() else None
@@ -170,8 +171,6 @@ def _read_quantity(row: Mapping[str, Any], run_count: int) -> Quantity:
 @lru_cache(maxsize=4)
 def _parse_yaml(text: str) -> Any:
     """Parse a resolved scenario once for all variants and figures of its study."""
-    from ruamel.yaml import YAML
-
     return YAML(typ="safe", pure=True).load(text)
 
 

@@ -12,6 +12,7 @@ from statistics import NormalDist
 
 import numpy as np
 import numpy.typing as npt
+lazy from scipy.special import stdtrit
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE
 from feitian_sim.kernel.measures.incident import Trigger
@@ -237,8 +238,6 @@ def compute_mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     mean = np.nansum(values, axis=0) / np.where(known > 0, known, np.nan)
     if len(runs) < MIN_BAND_RUNS:
         return Series(x, mean)
-    from scipy.special import stdtrit
-
     freedom = np.where(known >= MIN_BAND_RUNS, known - 1, np.nan)
     half = stdtrit(freedom, (1 + CONFIDENCE) / 2) * np.sqrt(np.nansum((values - mean) ** 2, axis=0) / (freedom * known))
     return Series(x, mean, np.maximum(mean - half, 0.0), mean + half)

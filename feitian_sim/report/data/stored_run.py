@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+lazy import pyarrow as pa
 
 from feitian_sim.experiments.replay.why import choose_run
 from feitian_sim.experiments.results.confinement import join_inside
@@ -190,8 +191,6 @@ def flag_failed_facts(columns: Mapping[str, Column]) -> Column:
 
 
 def _read(path: Path) -> dict[str, Column]:
-    import pyarrow as pa
-
     try:
         columns = dict(open_facts(path))
     except (OSError, pa.ArrowException) as error:

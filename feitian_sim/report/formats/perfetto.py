@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any, BinaryIO, NamedTuple
 
 import numpy as np
+lazy from perfetto.protos.perfetto.trace import perfetto_trace_pb2
 
 from feitian_sim.experiments.answer.triggers import list_fault_windows
 from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
@@ -227,8 +228,6 @@ class _Writer:
     """Writes Perfetto tracks and their events to a file as protobuf packets."""
 
     def __init__(self, file: BinaryIO) -> None:
-        from perfetto.protos.perfetto.trace import perfetto_trace_pb2
-
         self._messages = perfetto_trace_pb2
         self._types = perfetto_trace_pb2.TrackEvent
         self._file = file

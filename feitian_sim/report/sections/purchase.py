@@ -14,6 +14,7 @@ from feitian_sim.kernel.number_format import DOLLARS, MONTHS, format_number, for
 from feitian_sim.report.model import Cell, Heading, Mark, Row, Table, Tile
 from feitian_sim.report.sections.design_rows import name_level
 from feitian_sim.report.sections.design_table import describe_reserve, tabulate_designs
+lazy from feitian_sim.experiments.planning.capacity.room import describe_limit
 
 #: A later day is not worth a date.
 _MAX_DATED = timedelta(days=36_525)
@@ -49,8 +50,6 @@ def list_decision_tiles(table: DesignTable, today: datetime | None) -> list[Tile
 
 def tabulate_differences(table: DesignTable) -> Table:
     """Return the table of designs without the rows that are equal in all columns, unless they miss a requirement."""
-    from feitian_sim.experiments.planning.capacity.room import describe_limit
-
     whole = tabulate_designs(table)
     assessed = [number for number, column in enumerate(table.columns, 1) if column.assessments]
     rows: list[Row | Heading] = []

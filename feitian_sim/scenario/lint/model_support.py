@@ -6,12 +6,13 @@ from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.runtime.lint import KeyPath, format_key_path
-from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.batched_limits import list_simulated, list_simulated_faults, simulates_role
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import MASTER_ROLE
 from feitian_sim.workloads.custom import is_controller
+lazy from feitian_sim.fuxi.batched.lint import list_omitted_items
+lazy from feitian_sim.shennong.metric_catalogue import list_unbatched
 
 
 def list_batched(scenario: Scenario) -> list[str]:
@@ -24,7 +25,7 @@ def list_unsupported(scenario: Scenario) -> dict[KeyPath, str]:
     batched = list_batched(scenario)
     reasons: dict[KeyPath, str] = {}
     if "fuxi" in batched:
-        omitted = resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted_items")(
+        omitted = list_omitted_items(
             scenario.load, scenario.faults, scenario.operations, sections=scenario.collect_configs()
         )
         reasons |= {path: f"Fuxi's batched model {what}:" for path, what in omitted}
@@ -55,8 +56,6 @@ def list_controller_limits(scenario: Scenario) -> dict[str, str]:
     batched = list_batched(scenario)
     if not batched or not any(map(is_controller, scenario.load)):
         return {}
-    from feitian_sim.shennong.metric_catalogue import list_unbatched
-
     reasons = dict.fromkeys(list_unbatched(scenario.load_kinds), "the batched models do not measure it here:")
     reasons["start_server"] = "the batched models do not simulate single messages:"
     if "pangu" in batched:

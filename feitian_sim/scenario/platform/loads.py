@@ -12,6 +12,7 @@ from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load_kinds import KINDS, find_load_kind
 from feitian_sim.workloads.context import LoadContext, RunningLoad
 from feitian_sim.workloads.custom import CustomLoad, CustomRequests
+lazy from feitian_sim.operations.controller import Controller, RunningController
 
 
 def set_up(
@@ -71,9 +72,6 @@ def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[Diagnostic]:
 
 def _create_running_load(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:
     if isinstance(load, CustomLoad):
-        # Imported only where it is used: it needs Shennong's messages.
-        from feitian_sim.operations.controller import Controller, RunningController
-
         return RunningController(load, name) if isinstance(load, Controller) else CustomRequests(load, name)
     kind = find_load_kind(load, kinds)
     if kind is not None:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from feitian_sim.authority import Authorizer, CredentialIssuer
 from feitian_sim.authority.renewal import Renewals
@@ -109,9 +109,8 @@ from feitian_sim.scenario.roles import (
     list_spares,
 )
 from feitian_sim.workloads.custom import is_controller
-
-if TYPE_CHECKING:
-    from feitian_sim.scenario.platform.batched import BatchedRuns
+lazy from feitian_sim.scenario.platform.batched import BatchedRuns
+lazy from feitian_sim.scenario.platform.refinement import refine
 
 #: Time counts as stalled after the first number of events in one instant, plus the second for each machine, disk and
 #: client, which may all act at once. Source: own assumption; five times the limit of the invariant G8, and some seconds
@@ -371,9 +370,6 @@ class Platform:
         """Plan the operations before anything is placed: machines that are added later hold nothing of the dataset."""
         scenario = self._loaded.scenario
         if scenario.is_batched:
-            # Imported only where it is used, to keep the start-up short.
-            from feitian_sim.scenario.platform.batched import BatchedRuns
-
             # The hardware and Kuafu do not see the batched work, so their samples and totals would be wrong.
             self.sim.probes.clear()
             self.sim.final_probes.clear()
@@ -515,8 +511,6 @@ class Platform:
         loaded = self._loaded
         refinements: Sequence[Refined] = ()
         if may_refine:
-            from feitian_sim.scenario.platform.refinement import refine
-
             result = self._attempt(keep_violated, prepare)
             loaded, refinements = refine(self._loaded, result.shortfalls, needed_values)
             if not refinements and not is_observed:

@@ -21,6 +21,7 @@ from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.plugins.loader import OwnClass, PluginFailure, list_fields
 from feitian_sim.scenario.plugins.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad
+lazy from feitian_sim.workloads.servers.server import Server
 
 #: Their fields and state belong to the simulator. A policy, in contrast, may redefine those of the policy it extends.
 _CLOSED_BASES = (Component, CustomLoad, CustomFault)
@@ -109,9 +110,6 @@ def _list_server_classes(plugin: type[Any]) -> list[type[Any]]:
     """Return the subclasses of ``Server`` that the methods of a load name."""
     if not issubclass(plugin, CustomLoad):
         return []
-    # Reading a scenario imports this module, and must not import the platform.
-    from feitian_sim.workloads.servers.server import Server
-
     methods = (method for owner in list_user_bases(plugin) for method in list_methods(owner))
     named = (method.__globals__.get(name) for method in methods for name in _list_names(method.__code__))
     return list(dict.fromkeys(value for value in named if isinstance(value, type) and issubclass(value, Server)))

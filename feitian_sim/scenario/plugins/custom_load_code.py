@@ -20,6 +20,7 @@ from feitian_sim.scenario.plugins.checks import check_class
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.loader import create_instance, load_class
 from feitian_sim.scenario.plugins.results import guard_results
+lazy from feitian_sim.fuxi.job.program import TaskProgram, format_program_key
 
 
 def find_load_classes(partial_scenario: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
@@ -56,8 +57,6 @@ class LoadCode(Mapping[str, Any]):
 
         Raises KeyError if the scenario does not name the file, and ScenarioError if the class cannot be loaded.
         """
-        from feitian_sim.fuxi.job.program import TaskProgram
-
         reference, options = split_reference(json.loads(key) if key.startswith("{") else key)
         name = reference.rpartition(":")[0]
         if all(part.reference.rpartition(":")[0] != name for part in self._parts.values()):
@@ -70,6 +69,4 @@ class LoadCode(Mapping[str, Any]):
 
 
 def _compute_key(part: OwnPart) -> str:
-    from feitian_sim.fuxi.job.program import format_program_key
-
     return format_program_key({"kind": part.reference, **part.options} if part.options else part.reference)

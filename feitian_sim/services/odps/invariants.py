@@ -12,6 +12,9 @@ from functools import cache, lru_cache
 from itertools import product
 from typing import TYPE_CHECKING, Any, ClassVar
 
+lazy import pyarrow as pa
+lazy from sqlglot import exp, parse_one
+
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
@@ -40,8 +43,6 @@ def _open_engine() -> Any:
 
 @lru_cache(maxsize=256)
 def _parse(text: str) -> Any:
-    from sqlglot import parse_one
-
     return parse_one(text, read="hive")
 
 
@@ -61,8 +62,6 @@ def _run_reference_query(sql: str, tables: Mapping[str, Any]) -> Any:
 @lru_cache(maxsize=16)
 def _build_table(columns: str, text: str) -> Any:
     """Build an Arrow table from SQL column definitions and rows in CSV format."""
-    import pyarrow as pa
-
     engine = _open_engine()
     names, *rows = csv.reader(io.StringIO(text))
     texts = pa.table([[row[at] or None for row in rows] for at in range(len(names))], names=names)
@@ -80,8 +79,6 @@ def _apply_insert(before: Any, rows: Any, insert: Any) -> Any:
 
     As in Hive, an overwrite replaces only the partition that it names, or else those for which it has rows.
     """
-    import pyarrow as pa
-
     clause = insert.this.args.get("partition")
     spec = clause.expressions if clause else []
     given = [part.expression.name for part in spec if part.expression is not None]
@@ -139,8 +136,6 @@ class AnswersAreRight(Invariant):
     @on("odps.query_ended")
     def _on_query_ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
         """Apply a committed write statement to the reference tables."""
-        from sqlglot import exp
-
         if fact.code or fact.query not in self._requested:
             return
         tree = _parse(self._requested[fact.query][1])
@@ -182,8 +177,6 @@ class AnswersAreRight(Invariant):
 
     @on("odps.rows_read")
     def _on_rows_read(self, now_ns: int, fact: facts.RowsRead) -> None:
-        from sqlglot import exp
-
         requested_ns, text = self._requested[fact.query]
         tree = _parse(text)
         names = list(dict.fromkeys(table.name for table in tree.find_all(exp.Table) if table.name in self._states))

@@ -7,6 +7,7 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.runtime.lint import LintContext, LintRule, format_suggestion
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+lazy from feitian_sim.services.odps.sql_lint import lint_statements
 
 
 def check_project_groups(scenario: LintContext) -> Iterator[Problem]:
@@ -24,9 +25,6 @@ def check_project_groups(scenario: LintContext) -> Iterator[Problem]:
 def check_statements_compile(scenario: LintContext) -> Iterator[Problem]:
     """Warning: a statement of a load does not compile. The run continues, and only that statement fails."""
     if any(isinstance(load, OdpsQueriesLoad) for _, load in scenario.list_items("load")):
-        # Importing the SQL compiler takes about half a second, which other scenarios should not pay.
-        from feitian_sim.services.odps.sql_lint import lint_statements
-
         yield from lint_statements(scenario)
 
 

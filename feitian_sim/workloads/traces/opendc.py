@@ -8,6 +8,9 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+lazy import pyarrow
+lazy from pyarrow import parquet
+
 from feitian_sim.kernel import KIB, MIB, MILLISECOND, ScenarioError
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.workloads.traces.account import TraceAccount
@@ -56,10 +59,6 @@ def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
 
 
 def _read_columns(path: Path, names: Sequence[str]) -> list[list[Any]]:
-    # Slow to load, and few scenarios have such a trace.
-    import pyarrow
-    from pyarrow import parquet
-
     try:
         table = parquet.read_table(path, columns=list(names))
     except (OSError, pyarrow.ArrowException) as error:

@@ -12,8 +12,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from pathlib import Path
 from textwrap import fill
-from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Literal, cast
+from typing import Any, Literal, cast
 
 import matplotlib
 import numpy as np
@@ -32,6 +31,7 @@ from matplotlib.ticker import (
     ScalarFormatter,
     SymmetricalLogLocator,
 )
+lazy import pandas as pd
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.experiments.results.csv_tables import write_rows
@@ -63,9 +63,6 @@ from feitian_sim.report.figures.drawing.style import (
 )
 from feitian_sim.report.figures.drawing.time_plot import Span, TimeLine, TimePanel, TimePlot
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, REQUESTS_PER_S, Scale
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 #: Height of one row of a legend.
 _LEGEND_ROW_IN = 0.135
@@ -110,7 +107,7 @@ class Drawing(Figure):
     name = title = caption = ""
     rows: tuple[Row, ...] = ()
     #: By panel and series, if its rows are only some of the data: which ones.
-    selections: Mapping[tuple[str, str], str] = MappingProxyType({})
+    selections: Mapping[tuple[str, str], str] = frozendict()
     #: What the page draws in place of the image; None if the page shows the image.
     time_plot: TimePlot | None = None
     #: The start and the end of the axis of simulated time; None if the figure has no such axis.
@@ -175,8 +172,6 @@ class Drawing(Figure):
 
     def data(self) -> pd.DataFrame:
         """The figure's data, with the rows and columns of its CSV file: in seconds, bytes and ratios, NaN where empty."""
-        import pandas as pd
-
         numbers = dict.fromkeys(("x", "y", "low", "high"), np.float64)
         header, rows = self._tabulate()
         return pd.DataFrame(list(rows), columns=list(header)).astype(numbers)

@@ -13,6 +13,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import BASELINE_GREY, BLUE, ORANGE, VERMILLION, paper_style
 from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_time_axis
 from feitian_sim.report.figures.drawing.units import Scale
+lazy from feitian_sim.shennong.truth import Outcome, judge_by_alarms, match_alarms, read_alarms, read_faults
 
 #: Height of a row, inches.
 _ROW_IN = 0.12
@@ -35,8 +36,6 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     rules = run.read_column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
-    from feitian_sim.shennong.truth import Outcome, judge_by_alarms, match_alarms, read_alarms, read_faults
-
     alarms, faults = read_alarms(run), read_faults(run)
     true = {position for position, _ in match_alarms(alarms, faults)}
     raised = [

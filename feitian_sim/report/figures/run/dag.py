@@ -8,6 +8,7 @@ from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
 from matplotlib.patheffects import withStroke
 from matplotlib.ticker import MaxNLocator
+lazy import networkx as nx
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
@@ -62,8 +63,6 @@ def _find_largest_job(run: Tables) -> str | None:
 
 def lay_out_tasks(tasks: Mapping[str, ShownTask]) -> Places:
     """Position of each task: x is its depth; within a layer, tasks are near the mean of their neighbours."""
-    import networkx as nx
-
     graph = build_task_graph(tasks)
     layers = [sorted(layer) for layer in nx.topological_generations(graph)]
     order = {name: float(number) for layer in layers for number, name in enumerate(layer)}

@@ -1,7 +1,6 @@
 """Figure ``instances``: ECS host use, capacity sold, VM outages and rejected VM requests over time."""
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 import numpy as np
 
@@ -24,17 +23,18 @@ from feitian_sim.report.figures.drawing.style import (
 from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw_timeline, format_runs
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale
 from feitian_sim.report.figures.run.shared_series import choose_window_edges
+lazy from feitian_sim.services.ecs.metrics import compute_outages
 
 _SAMPLED = "ecs.sampled"
 _COUNT = Scale(1.0, "")
 #: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
-_HOSTS = MappingProxyType(
+_HOSTS = frozendict(
     {
         "all": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
         "with VMs": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
     }
 )
-_SHARES = MappingProxyType(
+_SHARES = frozendict(
     {
         "vCPUs sold": ("sold_cores", "cores", SeriesStyle(BLUE, SOLID)),
         "memory sold": ("sold_memory_bytes", "memory_bytes", SeriesStyle(GREEN, DASHED)),
@@ -86,8 +86,6 @@ def _draw_samples(
 
 def _count_down_vms(run: Tables, windows: Floats) -> Floats:
     """Return the peak number of VMs that were down at the same time, in each time window."""
-    from feitian_sim.services.ecs.metrics import compute_outages
-
     started_s, back_s = compute_outages(run)
     back_s = back_s[np.isfinite(back_s)]
     steps = np.concatenate([np.ones(len(started_s)), -np.ones(len(back_s))])

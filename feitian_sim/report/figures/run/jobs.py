@@ -2,16 +2,13 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 import numpy as np
+lazy import networkx as nx
 
 from feitian_sim.kernel.measures.columns import is_among, peek
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column
-
-if TYPE_CHECKING:
-    import networkx as nx
 
 STARTED, ENDED, ATTEMPTS = "fuxi.task_started", "fuxi.task_ended", "fuxi.instance_ended"
 OPEN = "fuxi.instance_open"
@@ -148,8 +145,6 @@ def find_most_eventful_job(run: Tables) -> str | None:
 
 def build_task_graph(tasks: Mapping[str, ShownTask]) -> nx.DiGraph[str]:
     """The graph of the tasks, with edges from each task to those that depend on it."""
-    import networkx as nx  # A tenth of all imports, so only where there are jobs.
-
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_nodes_from(tasks)
     graph.add_edges_from((other, task.name) for task in tasks.values() for other in task.after if other in tasks)
@@ -158,8 +153,6 @@ def build_task_graph(tasks: Mapping[str, ShownTask]) -> nx.DiGraph[str]:
 
 def find_critical_path(after: Mapping[str, Sequence[str]], took_s: Mapping[str, float]) -> tuple[float, list[str]]:
     """The length of the critical path and its tasks, with a given duration for each task."""
-    import networkx as nx
-
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_nodes_from(after)
     graph.add_edges_from((other, name) for name, others in after.items() for other in others if other in after)

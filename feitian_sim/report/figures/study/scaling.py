@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 from matplotlib.ticker import NullLocator
+lazy from ruamel.yaml import YAML
 
 from feitian_sim.experiments.results.stored_files import read_document
 from feitian_sim.kernel import EnvironmentFailure
@@ -103,8 +104,6 @@ def _configure_servers_axis(panel: Panel, servers: Floats) -> None:
 
 def read_cluster(folder: Path) -> Mapping[str, Any]:
     """Return the section ``cluster`` of a study's resolved scenario, before the values of its axes."""
-    from ruamel.yaml import YAML
-
     text = (folder / "scenario.resolved.yaml").read_text(encoding="utf-8")
     cluster: Mapping[str, Any] = YAML(typ="safe", pure=True).load(text)["cluster"]
     return cluster

@@ -14,6 +14,7 @@ from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 from feitian_sim.services.odps.sql.conditions import list_equi_join_keys, list_table_aliases, within
 from feitian_sim.services.odps.sql.skew import NULL, GroupSize, KeyClasses, aggregate_classes, compute_key_classes
+lazy from feitian_sim.services.odps.sql.engine import evaluate_constant_sql
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -203,8 +204,6 @@ def evaluate_constant(constant: Expr) -> float | None:
         return float(constant.name)
     if constant.find(exp.Column, exp.Query) or constant.find(exp.Literal) is None:
         return None
-    from feitian_sim.services.odps.sql.engine import evaluate_constant_sql
-
     return evaluate_constant_sql(constant.sql(dialect="duckdb"))
 
 
