@@ -11,8 +11,7 @@ operation ``multi`` touches together are in one part.
 """
 
 from dataclasses import dataclass
-from enum import Enum
-from typing import Final, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 Outcome = Literal["ok", "fail", "unknown"]
 
@@ -20,17 +19,8 @@ Outcome = Literal["ok", "fail", "unknown"]
 MULTI = "multi"
 
 
-class Nothing(Enum):
-    """The type of the :data:`UNKNOWN` sentinel, which is needed because ``None`` is a valid result."""
-
-    UNKNOWN = "unknown"
-
-    def __repr__(self) -> str:
-        return "?"
-
-
-#: An unknown result: any result is possible.
-UNKNOWN: Final = Nothing.UNKNOWN
+#: An unknown result: any result is possible. ``None`` cannot stand for it, since that is a valid result.
+UNKNOWN = sentinel("UNKNOWN", repr="?")
 
 
 class Part(NamedTuple):

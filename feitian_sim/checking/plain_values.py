@@ -24,7 +24,7 @@ def freeze(value: Any) -> Hashable:
     Raises PluginError for an object whose content cannot be read.
     """
     kind: Any = type(value)
-    if kind in _ATOMS or isinstance(value, Enum | type):
+    if kind in _ATOMS or isinstance(value, Enum | type | sentinel):
         frozen: Any = value
     elif isinstance(value, tuple | list | deque):
         frozen = tuple(map(freeze, value))

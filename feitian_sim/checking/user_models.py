@@ -16,7 +16,7 @@ _SHAPE = (
     "that returns (next state, result)"
 )
 #: Stands for all values of a register that no operation reads or expects.
-_UNSEEN = object()
+_UNSEEN = sentinel("_UNSEEN")
 
 
 @dataclass(frozen=True, slots=True)

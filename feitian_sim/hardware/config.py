@@ -55,7 +55,7 @@ _SSD_RAW_TB_USD = 100
 #: The end of an error about something that needs the racks.
 FILL_IN_RACKS = "fill in the column rack of the machine list (cluster.machine_list.file)"
 #: Marks a required key that is missing.
-_MISSING = object()
+_MISSING = sentinel("_MISSING")
 FAT_TREE_WITH_ZONES = (
     "a fat tree is the network of one site, and this cluster has zones: write cluster.network.kind: tree"
 )

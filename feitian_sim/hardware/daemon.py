@@ -15,7 +15,6 @@ nothing is installed, so it does not start.
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted, RolePlaced
@@ -36,7 +35,7 @@ _RESTART_NS = 100 * MILLISECOND
 _LONGEST_RESTART_NS = MINUTE
 
 
-_NO_NUMBERS: Mapping[str, Callable[[], float]] = MappingProxyType({})
+_NO_NUMBERS: Mapping[str, Callable[[], float]] = frozendict()
 #: Longer than any run.
 _ENDLESS_NS = 1000 * YEAR
 

@@ -12,7 +12,6 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count, groupby
 from pathlib import Path
-from types import MappingProxyType
 from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
@@ -39,7 +38,7 @@ from feitian_sim.kernel.units import format_rounded_size, format_size
 #: Number of invalid cells after which checking stops.
 _SHOWN = 5
 #: The names that other parts have: ``clients/m0``, ``core/switch``, ``A/uplink``, and those of a fat tree.
-RESERVED = MappingProxyType(
+RESERVED = frozendict(
     {
         "name": re.compile(r"switch|uplink\d*|shuffle"),
         "rack": re.compile(r"clients|core\d*|pod\d+-agg\d+"),

@@ -39,8 +39,8 @@ if TYPE_CHECKING:
 Handler = Callable[[IncomingCall], object]
 NoteHandler = Callable[[str, Any], object]
 _NEVER = 1 << 62
-#: Sentinel: no cached capability, so it must be derived from the message.
-_UNKNOWN = object()
+#: No cached capability, so it must be derived from the message.
+_UNKNOWN = sentinel("_UNKNOWN")
 
 
 class Endpoint:

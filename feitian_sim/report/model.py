@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Literal
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
@@ -52,7 +51,7 @@ class Mark(StrEnum):
 
 
 #: What stands before the text of a marked cell.
-SYMBOLS = MappingProxyType({Mark.BEST: "*", Mark.FAILING: "\N{BALLOT X}"})
+SYMBOLS = frozendict({Mark.BEST: "*", Mark.FAILING: "\N{BALLOT X}"})
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,6 @@ Only time in which the leader runs counts as silence. While it is paused, heartb
 from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Literal
 
 import numpy as np
@@ -74,7 +73,7 @@ class FixedTimeout(DetectionPolicy):
         """Select the configured timeout."""
 
 
-DETECTORS: Mapping[str, type[DetectionPolicy]] = MappingProxyType({"fixed-timeout": FixedTimeout})
+DETECTORS: Mapping[str, type[DetectionPolicy]] = frozendict({"fixed-timeout": FixedTimeout})
 
 
 class FailureDetector:

@@ -10,7 +10,6 @@ A recording is a CSV file, which lines of the form ``# name: value`` precede. It
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from types import MappingProxyType
 
 import numpy as np
 
@@ -20,7 +19,7 @@ from feitian_sim.kernel.measures.request_bins import with_bins
 from feitian_sim.kernel.settings.user_tables import Table
 
 #: The quantities of a timeline, with their units.
-UNITS: Mapping[str, str] = MappingProxyType(
+UNITS: Mapping[str, str] = frozendict(
     {
         "repair-start": "s",
         "repair-time": "s",

@@ -8,7 +8,6 @@ import re
 import statistics
 from collections.abc import Mapping
 from pathlib import Path
-from types import MappingProxyType
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
@@ -22,7 +21,7 @@ from feitian_sim.scenario.recordings import UNITS, read_recording, read_samples
 
 ValidationClass = Literal["recorded", "prediction", "bound", "calibrated", "program", "analytic"]
 #: The meaning of each class, from the strongest evidence about real systems to the weakest.
-CLASSES: Mapping[ValidationClass, str] = MappingProxyType(
+CLASSES: Mapping[ValidationClass, str] = frozendict(
     {
         "recorded": "a recording of a real system whose whole configuration is known, simulated with its preset",
         "prediction": "a measurement of a real system that no input was fitted to or derived from",

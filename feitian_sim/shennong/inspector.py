@@ -13,7 +13,6 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from operator import attrgetter, sub
-from types import MappingProxyType
 from typing import Any, NamedTuple, Protocol
 
 from feitian_sim.hardware import Daemon, Machine
@@ -103,7 +102,7 @@ def _read_up(process: _Process) -> float:
     return process.daemon.alive or (math.nan if process.daemon.release is None else False)
 
 
-_LEVELS: Mapping[str, Gauge] = MappingProxyType(
+_LEVELS: Mapping[str, Gauge] = frozendict(
     {
         "machine.memory_used_ratio": lambda machine: machine.memory.used_bytes / machine.config.memory,
         "machine.slowdown_ratio": lambda machine: machine.cpu.slow_factor,
@@ -116,7 +115,7 @@ _LEVELS: Mapping[str, Gauge] = MappingProxyType(
     }
 )
 #: Each with the increase in a nanosecond that counts as 1.
-_RATES: Mapping[str, tuple[Gauge, float]] = MappingProxyType(
+_RATES: Mapping[str, tuple[Gauge, float]] = frozendict(
     {
         "machine.cpu_busy_ratio": (lambda machine: machine.account.cpu / machine.cpu.cores, ONE),
         "machine.sent_bytes_per_s": (attrgetter("account.sent_bytes"), 1 / SECOND),
@@ -129,7 +128,7 @@ _RATES: Mapping[str, tuple[Gauge, float]] = MappingProxyType(
     }
 )
 #: Each with the counter of steps, and the increase in a step that counts as 1.
-_MEANS: Mapping[str, tuple[Gauge, Gauge, float]] = MappingProxyType(
+_MEANS: Mapping[str, tuple[Gauge, Gauge, float]] = frozendict(
     {
         "machine.cpu_wait_s": (attrgetter("account.waited_ns"), attrgetter("account.jobs"), SECOND),
         "machine.resent_ratio": (attrgetter("account.resent"), attrgetter("account.messages"), 1),

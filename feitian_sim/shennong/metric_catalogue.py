@@ -7,7 +7,6 @@ name (``pangu.chunks_at_risk_count``); their subject is the process.
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Literal
 
 #: The sort of subject that a metric measures.
@@ -99,7 +98,7 @@ _ALL = (
 )
 
 #: All metrics by name.
-METRICS: Mapping[str, MonitoredMetric] = MappingProxyType({metric.name: metric for metric in _ALL})
+METRICS: Mapping[str, MonitoredMetric] = frozendict({metric.name: metric for metric in _ALL})
 #: Metrics of single requests, messages and processes' memory.
 _UNBATCHED = (
     "disk.waiting_s",

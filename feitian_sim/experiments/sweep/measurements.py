@@ -10,7 +10,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import fsum, inf
 from pathlib import Path
-from types import MappingProxyType
 
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.incident import build_timeline
@@ -32,7 +31,7 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 #: The title of the rows that count faults and operations, and that add up the periods of the systems.
 TIMELINE_TITLE = "Timeline"
 #: The background work during which workloads are measured, with its label in the timeline.
-_WORK = MappingProxyType(
+_WORK = frozendict(
     {
         Effect.REPAIR: "Pangu: repair of chunks",
         Effect.DRAIN: "Pangu: drain",

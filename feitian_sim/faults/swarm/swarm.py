@@ -10,7 +10,6 @@ of every leader-election group stays healthy; the other machines may stay broken
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from types import MappingProxyType
 
 from feitian_sim.faults.cluster_names import parse_rack
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets, Line
@@ -379,7 +378,7 @@ def _draw_runaway(draw: FaultSampler) -> Line:
 
 
 #: Each family with the function that draws one injection. The names are also those of random streams.
-FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingProxyType(
+FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = frozendict(
     {
         "kill": _draw_kill,
         "crash": _draw_crash,
@@ -430,7 +429,7 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
     }
 )
 #: Stream names of renamed families. They keep their former names, because recorded seeds depend on them.
-_STREAMS = MappingProxyType(
+_STREAMS = frozendict(
     {
         "leader-churn": "chairs",
         "isolate-leader": "alone",
@@ -448,7 +447,7 @@ _ON_ZONES = ("zone-loss", "zone-partition")
 #: Share of the seeds in which a whole zone stays out in the second phase, if the budget allows it.
 _ZONE_STAYS_OUT = 0.3
 #: Families that need a role.
-_ON_ROLE = MappingProxyType(
+_ON_ROLE = frozendict(
     dict.fromkeys(("rot", "lost-or-misdirected-write", "stale", "long-outage"), CHUNK_SERVERS)
     | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
 )
@@ -485,7 +484,7 @@ class Profile:
     stream: str = ""
 
 
-PROFILES: Mapping[str, Profile] = MappingProxyType(
+PROFILES: Mapping[str, Profile] = frozendict(
     {
         "swarm": Profile(
             {family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}

@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate
 from math import sqrt
-from types import MappingProxyType
 
 from feitian_sim.faults.swarm.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.kernel import Stream
@@ -34,7 +33,7 @@ _EFFECTS = (("refuse",), ("refuse",), ("drop",), ("interrupt",), ("refuse", "int
 #: Share of the seeds with faults in the windows in which leadership is confirmed.
 _IN_WINDOWS = 0.25
 #: What opens such a window, with the party that is about to act as the leader. Every system elects through these.
-_WINDOWS = MappingProxyType(
+_WINDOWS = frozendict(
     {
         # A candidate has its promises; a new leader of a log starts to serve.
         ("message", "paxos.Promise"): "peer",

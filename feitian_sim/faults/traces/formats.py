@@ -10,7 +10,6 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
@@ -99,9 +98,9 @@ class TraceFormat:
     where: Mapping[str, tuple[str, ...]]
 
 
-_NO_FILTER: Mapping[str, tuple[str, ...]] = MappingProxyType({})
+_NO_FILTER: Mapping[str, tuple[str, ...]] = frozendict()
 
-FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
+FORMATS: Mapping[str, TraceFormat] = frozendict(
     {
         "hpc-alpine": TraceFormat(
             file="hpc_disk_failures/alpine_2019-2020.csv.gz",
@@ -117,7 +116,7 @@ FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
             "10.13139/OLCF/2446874 and, formatted, in the repository Ann-Geo/Disk-failures-in-HPC-2024",
             columns=TraceColumns(time="Timestamp", rack="Rack id", machine=("Server", "Enclosure"), disk="Slot"),
             time_format="iso",
-            where=MappingProxyType({"Action": ("replacement",)}),
+            where=frozendict({"Action": ("replacement",)}),
         ),
         "alibaba-ssd": TraceFormat(
             file="alibaba_ssd_tickets/ssd_failures_2018.csv.gz",

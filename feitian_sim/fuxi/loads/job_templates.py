@@ -11,7 +11,6 @@
 from collections.abc import Mapping
 from math import ceil
 from pathlib import Path
-from types import MappingProxyType
 from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, field_validator
@@ -56,7 +55,7 @@ class _Shape(StrictModel):
 
 
 #: Bytes that a map writes for each byte that it reads.
-_LEFT: Mapping[str, float] = MappingProxyType({"wordcount": 0.05, "terasort": 1.0})
+_LEFT: Mapping[str, float] = frozendict({"wordcount": 0.05, "terasort": 1.0})
 
 
 class PaperJob(_Shape):

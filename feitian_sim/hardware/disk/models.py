@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from itertools import pairwise
 from math import ceil
-from types import MappingProxyType
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, WithJsonSchema, field_validator, model_validator
@@ -312,7 +311,7 @@ _CLOUD_SSD_1TB = DiskConfig(
 )
 
 #: The disks that a scenario can name.
-DISKS: Mapping[str, DiskConfig] = MappingProxyType(
+DISKS: Mapping[str, DiskConfig] = frozendict(
     {
         "hdd-2tb": _HDD_2TB,
         "hdd-4tb": _HDD_4TB,

@@ -1,7 +1,6 @@
 """Power models: the watts that a machine, a disk or a switch draws by its load."""
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field, field_validator
@@ -31,7 +30,7 @@ PowerLine = Annotated[tuple[_Watts, ...], AfterValidator(_check_line)]
 
 #: Measured machines: watts at 0, 10, ... 100 % load. Source: results of SPECpower_ssj2008, as in CloudSim (Beloglazov and
 #: Buyya, Concurrency and Computation 24(13), 2012, and its later classes ``PowerModelSpecPower...``).
-MEASURED_MACHINES: Mapping[str, tuple[float, ...]] = MappingProxyType(
+MEASURED_MACHINES: Mapping[str, tuple[float, ...]] = frozendict(
     {
         "hp-ml110-g4": (86, 89.4, 92.6, 96, 99.5, 102, 106, 108, 112, 114, 117),
         "hp-ml110-g5": (93.7, 97, 101, 105, 110, 116, 121, 125, 129, 133, 135),

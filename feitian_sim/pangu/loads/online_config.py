@@ -7,7 +7,6 @@ and drops.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
@@ -75,7 +74,7 @@ def _describe_sizes(shares: Mapping[str, float]) -> dict[str, Any]:
 
 
 #: The mixes that a scenario can name, as :func:`~feitian_sim.pangu.loads.mix_files.read_mix` read them from the files.
-MIXES: Mapping[str, NamedMix] = MappingProxyType(
+MIXES: Mapping[str, NamedMix] = frozendict(
     {
         "oltp": NamedMix(
             "bench_configs/filebench_oltp.f",

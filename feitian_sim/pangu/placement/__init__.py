@@ -9,7 +9,6 @@ A scenario can load a custom policy as ``file.py:Class``, a subclass of :class:`
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any
 
 from feitian_sim.kernel import build_policy
@@ -36,7 +35,7 @@ __all__ = [
     "on_other_domains",
 ]
 
-POLICIES: Mapping[str, type[PlacementPolicy]] = MappingProxyType(
+POLICIES: Mapping[str, type[PlacementPolicy]] = frozendict(
     {
         "pangu": PanguPlacement,
         "rack-spread": RackSpreadPlacement,

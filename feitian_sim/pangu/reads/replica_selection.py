@@ -6,7 +6,6 @@ A scenario can load a custom policy as ``file.py:Class``, a subclass of :class:`
 from abc import abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, StrictModel
@@ -89,7 +88,7 @@ class PrimaryFirst(ReplicaSelector):
         return replicas
 
 
-SELECTORS: Mapping[str, type[ReplicaSelector]] = MappingProxyType({"nearest": NearestReplica})
+SELECTORS: Mapping[str, type[ReplicaSelector]] = frozendict({"nearest": NearestReplica})
 
 
 def order_servers(selector: ReplicaSelector, replicas: Sequence[Replica], now_ns: int, stream: Stream) -> list[int]:

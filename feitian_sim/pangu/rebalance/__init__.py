@@ -4,7 +4,6 @@ A scenario can load a custom rebalancer as ``file.py:Class``, a subclass of :cla
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any
 
 from feitian_sim.kernel import build_policy
@@ -17,7 +16,7 @@ from feitian_sim.pangu.rebalance.two_choices import TwoChoicesRebalance
 
 __all__ = ["REBALANCERS", "Move", "Rebalancer", "Situation", "create_rebalancer", "keeps_rule"]
 
-REBALANCERS: Mapping[str, type[Rebalancer]] = MappingProxyType(
+REBALANCERS: Mapping[str, type[Rebalancer]] = frozendict(
     {
         "none": NoRebalance,
         "threshold": ThresholdRebalance,

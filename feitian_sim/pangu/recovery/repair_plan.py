@@ -7,7 +7,6 @@ and the plan decides how the data moves. :mod:`feitian_sim.pangu.chunkserver.rep
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Literal
 
 import numpy as np
@@ -73,7 +72,7 @@ class DirectRepair(RepairPlan):
         return [dict.fromkeys(repair.helpers, TARGET)]
 
 
-REPAIR_PLANS: Mapping[str, type[RepairPlan]] = MappingProxyType({"direct": DirectRepair})
+REPAIR_PLANS: Mapping[str, type[RepairPlan]] = frozendict({"direct": DirectRepair})
 
 
 def find_height(tree: Tree) -> int:

@@ -5,7 +5,6 @@ import re
 import textwrap
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from types import MappingProxyType
 
 from rich.cells import cell_len
 from rich.console import Console
@@ -34,10 +33,8 @@ _NO_BREAK_SPACE = "\N{NO-BREAK SPACE}"
 _FILLER = "\0"
 #: Control characters as escapes: text from a results folder must not reach a terminal as commands.
 ESCAPES = {code: f"\\u{code:04x}" for code in (*range(0x0A), *range(0x0B, 0x20), *range(0x7F, 0xA0))}
-_STYLES: Mapping[Mark | None, str] = MappingProxyType(
-    {None: "", Mark.BEST: "green", Mark.FAILING: "red", Mark.DIM: "dim"}
-)
-_SEVERITY_STYLES = MappingProxyType({Severity.FAILED: "red", Severity.DEGRADED: "red", Severity.WARNING: "yellow"})
+_STYLES: Mapping[Mark | None, str] = frozendict({None: "", Mark.BEST: "green", Mark.FAILING: "red", Mark.DIM: "dim"})
+_SEVERITY_STYLES = frozendict({Severity.FAILED: "red", Severity.DEGRADED: "red", Severity.WARNING: "yellow"})
 
 
 def format_screen(report: Report, *, width: int = WIDTH, everything: bool = False, is_coloured: bool = False) -> str:

@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Iterator, Sequence
-from types import MappingProxyType
 
 from feitian_sim.experiments.results.job_times import MASTER, PHASES, JobTimes, PartTimes
 from feitian_sim.kernel.measures.metric import Tables
@@ -10,7 +9,7 @@ from feitian_sim.kernel.number_format import choose_scale
 from feitian_sim.report.model import Priority, Row, Table
 
 _DATA_PHASES = [PHASES.index(phase) for phase in ("read", "shuffle", "write")]
-_PHASE_LABELS = MappingProxyType({"start": "startup"})
+_PHASE_LABELS = frozendict({"start": "startup"})
 _METRICS = ("fuxi.job_completion_s.mean",)
 #: With more rows, the screen has only the whole jobs, and the tasks are a detail.
 _MAX_ROWS = 12

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter
-from types import MappingProxyType
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.text import explain_system, get_system_name, get_system_title
@@ -16,7 +15,7 @@ from feitian_sim.report.model import Priority, Row, Table
 _MAX_ROWS_OF_A_KIND = 10
 #: Detections share a row if they follow the first by at most this time, as those of machines that fail together do.
 _BURST_S = 60
-_SOURCES = MappingProxyType(
+_SOURCES = frozendict(
     {Effect.FAULT: "Fault", Effect.OPERATION: "Operation", Effect.ROLLOUT: "Operation", Effect.CROWD: "Workload"}
 )
 

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from feitian_sim.scenario.plugins.user_code import is_user_module, is_written_function, list_user_bases
 
-_UNSET = object()
+_UNSET = sentinel("_UNSET")
 
 
 class _Variable(NamedTuple):

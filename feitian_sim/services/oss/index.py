@@ -19,7 +19,6 @@ still on its way when its bucket is deleted can be read through an expired copy 
 from collections.abc import Callable, Generator, Mapping
 from dataclasses import replace
 from functools import partial
-from types import MappingProxyType
 from typing import Any, cast
 
 from feitian_sim.kernel import MINUTE, Owner, Simulation, Steps, record
@@ -46,7 +45,7 @@ from feitian_sim.services.ots.rows import Row
 BUCKETS, OBJECTS, UPLOADS = "oss_buckets", "oss_objects", "oss_uploads"
 FILES, UNFINISHED = "oss_files", "oss_unfinished"
 #: The key columns of each table.
-TABLES: Mapping[str, Mapping[str, KeyType]] = MappingProxyType(
+TABLES: Mapping[str, Mapping[str, KeyType]] = frozendict(
     {
         BUCKETS: {"name": "string"},
         OBJECTS: {"path": "binary", "rest": "binary"},

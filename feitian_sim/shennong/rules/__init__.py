@@ -1,7 +1,6 @@
 """Alarm rules: the registry of rule kinds, and their configuration in a scenario."""
 
 from collections.abc import Callable, Mapping, Sequence
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Annotated, Any, Union
 
 from pydantic import ConfigDict, Discriminator, Field, Tag
@@ -16,7 +15,7 @@ from feitian_sim.shennong.rules.ratio import RatioRule
 from feitian_sim.shennong.rules.rule import Rule, RuleOptions
 from feitian_sim.shennong.rules.threshold import ThresholdRule
 
-RULES: Mapping[str, type[Rule]] = MappingProxyType(
+RULES: Mapping[str, type[Rule]] = frozendict(
     {
         "threshold": ThresholdRule,
         "absence": AbsenceRule,

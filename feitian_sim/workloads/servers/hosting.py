@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from inspect import getmembers_static, isgenerator, signature
-from types import MappingProxyType
 
 from simpy import Event
 
@@ -178,7 +177,7 @@ def _freeze(value: object) -> object:
     if isinstance(value, set):
         return frozenset(value)
     if isinstance(value, dict):
-        return MappingProxyType({key: _freeze(item) for key, item in value.items()})
+        return frozendict({key: _freeze(item) for key, item in value.items()})
     return value
 
 

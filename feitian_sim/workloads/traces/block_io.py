@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import groupby
 from pathlib import Path
-from types import MappingProxyType
 
 from feitian_sim.kernel import SECOND, record
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
@@ -108,7 +107,7 @@ def _parse_cloudphysics(cells: list[str]) -> BlockRequest:
 
 
 _MSR_COLUMNS = ("Timestamp", "Hostname", "DiskNumber", "Type", "Offset", "Size", "ResponseTime")
-BLOCK_FORMATS: Mapping[str, BlockFormat] = MappingProxyType(
+BLOCK_FORMATS: Mapping[str, BlockFormat] = frozendict(
     {
         "msr": BlockFormat(
             partial(read_table_rows, columns=_MSR_COLUMNS, texts=("Hostname", "Type"), unread=("ResponseTime",)),

@@ -9,7 +9,6 @@ from heapq import merge
 from itertools import islice
 from operator import attrgetter
 from pathlib import Path
-from types import MappingProxyType
 from typing import Literal
 
 from feitian_sim.kernel import ScenarioError
@@ -60,7 +59,7 @@ class TraceFormat:
     what_it_is: str
 
 
-FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
+FORMATS: Mapping[str, TraceFormat] = frozendict(
     {
         "alibaba-2018": TraceFormat(
             read_2018, "task", "batch_task.csv of cluster-trace-v2018, published at github.com/alibaba/clusterdata"
@@ -98,7 +97,7 @@ class InstanceFormat:
     what_it_is: str
 
 
-INSTANCE_FORMATS: Mapping[str, InstanceFormat] = MappingProxyType(
+INSTANCE_FORMATS: Mapping[str, InstanceFormat] = frozendict(
     {
         "azure-vm": InstanceFormat(
             read_azure_vm,

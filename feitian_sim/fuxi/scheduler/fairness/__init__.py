@@ -4,7 +4,6 @@ A custom policy is a subclass of :class:`FairnessPolicy`, named in the scenario 
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from feitian_sim.fuxi.progress import JobProgress, TaskProgress
 from feitian_sim.fuxi.scheduler.fairness.asset import AssetFairness
@@ -18,7 +17,7 @@ from feitian_sim.fuxi.scheduler.fairness.shortest_work import ShortestWorkFairne
 
 __all__ = ["FAIRNESS", "Among", "FairnessPolicy", "JobProgress", "Party", "TaskProgress"]
 
-FAIRNESS: Mapping[str, type[FairnessPolicy]] = MappingProxyType(
+FAIRNESS: Mapping[str, type[FairnessPolicy]] = frozendict(
     {
         "fifo": FifoFairness,
         "drf": DrfFairness,

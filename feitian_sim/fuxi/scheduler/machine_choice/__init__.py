@@ -4,7 +4,6 @@ A scenario loads a custom policy as ``file.py:Class``, a subclass of :class:`Mac
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from feitian_sim.fuxi.scheduler.machine_choice.pack import PackChoice
 from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, ask_policy
@@ -15,7 +14,7 @@ from feitian_sim.fuxi.scheduler.machine_choice.two_choices import TwoChoicesChoi
 
 __all__ = ["MACHINE_CHOICES", "Cluster", "MachineChoice", "ask_policy"]
 
-MACHINE_CHOICES: Mapping[str, type[MachineChoice]] = MappingProxyType(
+MACHINE_CHOICES: Mapping[str, type[MachineChoice]] = frozendict(
     {
         "spread": SpreadChoice,
         "pack": PackChoice,

@@ -4,7 +4,6 @@ A scenario loads a custom policy as ``file.py:Class``, a subclass of :class:`Pre
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from feitian_sim.fuxi.scheduler.victim_choice.largest import LargestFirst
 from feitian_sim.fuxi.scheduler.victim_choice.latest import LatestFirst
@@ -13,6 +12,6 @@ from feitian_sim.fuxi.scheduler.victim_choice.smallest import SmallestFirst
 
 __all__ = ["PREEMPTION", "PreemptionPolicy", "Victim"]
 
-PREEMPTION: Mapping[str, type[PreemptionPolicy]] = MappingProxyType(
+PREEMPTION: Mapping[str, type[PreemptionPolicy]] = frozendict(
     {"latest": LatestFirst, "largest": LargestFirst, "smallest": SmallestFirst}
 )

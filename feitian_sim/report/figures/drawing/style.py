@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from functools import cache
 from io import BytesIO
 from pathlib import Path
-from types import MappingProxyType
 from typing import Any, Literal
 from zlib import crc32
 
@@ -63,7 +62,7 @@ LONG: Dash = (0, (8, 2))
 #: Formats in which a figure can be written, and the default ones: a PDF takes as long as the others together.
 FORMATS = ("svg", "pdf", "png")
 DRAWN = ("svg", "png")
-_OPTIONS: MappingProxyType[str, dict[str, Any]] = MappingProxyType(
+_OPTIONS: frozendict[str, dict[str, Any]] = frozendict(
     {
         "svg": {"metadata": {"Date": None, "Creator": None}},
         "pdf": {"metadata": {"CreationDate": None}},
@@ -109,7 +108,7 @@ VARIANTS = (
 )
 
 #: The line of each built-in placement policy, on every page. The colours have the contrast of :data:`VARIANTS`.
-POLICY_STYLES = MappingProxyType(
+POLICY_STYLES = frozendict(
     {
         "pangu": VARIANTS[0],
         "hdfs": VARIANTS[1],

@@ -6,7 +6,6 @@ add a figure, add a file here, an entry in :data:`FIGURES`, and its name in :dat
 
 from collections.abc import Callable
 from functools import wraps
-from types import MappingProxyType
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy, read_shortfalls
@@ -64,7 +63,7 @@ def _omit_if_withheld(draw: Figure, *names: str) -> Figure:
     return draw_reported
 
 
-FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
+FIGURES: frozendict[str, Figure] = frozendict(
     {
         "recovery": recovery.draw,
         "conflict": conflict.draw,
@@ -105,7 +104,7 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
 )
 
 #: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
-SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
+SUBJECTS: frozendict[str, tuple[str, ...]] = frozendict(
     {
         "loads": ("conflict", "recovery", "throughput", "latency", "latency-cdf"),
         "show": ("cdf",),

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping
 from itertools import cycle
-from types import MappingProxyType
 
 import numpy as np
 
@@ -30,7 +29,7 @@ from feitian_sim.report.figures.drawing.units import Scale
 _SAMPLED = "ace.sampled"
 #: Lines of healthy instances, one for each version, and of those in other states, all versions together.
 _VERSIONS = (BLUE, GREEN, PURPLE, ORANGE)
-_STATES: Mapping[str, SeriesStyle] = MappingProxyType(
+_STATES: Mapping[str, SeriesStyle] = frozendict(
     {
         "starting": SeriesStyle(SKY, DASHED),
         "unhealthy": SeriesStyle(VERMILLION, SOLID),

@@ -1,7 +1,6 @@
 """Figure ``machine-use``: utilisation of CPU cores, memory, GPUs, disks and NIC, by kind of machine."""
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 import numpy as np
 
@@ -14,7 +13,7 @@ from feitian_sim.report.figures.drawing.time_axis import choose_time_scale, draw
 from feitian_sim.report.figures.drawing.units import PERCENT
 
 #: Panels: the sample columns that are summed, and the machine's capacity column that they are divided by.
-_PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = MappingProxyType(
+_PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = frozendict(
     {
         "cores": (("cores",), "cores", 1.0),
         "memory": (("memory_bytes",), "memory_bytes", 1.0),

@@ -1,7 +1,6 @@
 """Figure ``rollout``: the versions that each module's processes run over time."""
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any
 
 import numpy as np
@@ -35,9 +34,7 @@ _COLOURS = ("#C4C4C4", BLUE, ORANGE, GREEN, PURPLE, SKY, BLACK)
 _ROW_IN, _FILLED = 0.2, 0.8
 _COUNT = Scale(1.0, "")
 #: What may be decided at a gate, each with its marker.
-_GATES = MappingProxyType(
-    {"go": ("|", MARK_GREY), "pause": ("s", ORANGE), "stop": ("X", BLACK), "rollback": ("v", VERMILLION)}
-)
+_GATES = frozendict({"go": ("|", MARK_GREY), "pause": ("s", ORANGE), "stop": ("X", BLACK), "rollback": ("v", VERMILLION)})
 #: The processes of a module by version: times, and the number of processes from each time on.
 _Running = Mapping[str, tuple[Floats, Floats]]
 

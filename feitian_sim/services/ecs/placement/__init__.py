@@ -5,7 +5,6 @@ Each built-in policy has its own file and is listed in ``POLICIES``. A user-defi
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any
 
 from feitian_sim import kernel
@@ -35,7 +34,7 @@ __all__ = [
     "estimate_stranded",
 ]
 
-POLICIES: Mapping[str, type[HostPolicy]] = MappingProxyType(
+POLICIES: Mapping[str, type[HostPolicy]] = frozendict(
     {
         "best-fit": BestFit,
         "worst-fit": WorstFit,

@@ -1,8 +1,7 @@
 """What the compiler knows of tables: columns, partitions, statistics."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from types import MappingProxyType
+from dataclasses import dataclass
 from typing import Protocol
 
 #: The values of a table's partition columns for one partition, in their order, as text: (("ds", "20240101"),).
@@ -54,7 +53,7 @@ class TableStatistics:
     """Row count of a table, and statistics of its columns by name."""
 
     rows: int
-    columns: Mapping[str, ColumnStatistics] = field(default_factory=lambda: MappingProxyType({}))
+    columns: Mapping[str, ColumnStatistics] = frozendict()
     #: The rows of each partition, in the catalogue's order; empty if they are not known.
     partition_rows: tuple[int, ...] = ()
 
@@ -80,8 +79,8 @@ class Tables:
     """A catalogue of fixed tables."""
 
     schemas: Mapping[str, TableSchema]
-    figures: Mapping[str, TableStatistics] = field(default_factory=lambda: MappingProxyType({}))
-    parts: Mapping[str, tuple[PartitionSpec, ...]] = field(default_factory=lambda: MappingProxyType({}))
+    figures: Mapping[str, TableStatistics] = frozendict()
+    parts: Mapping[str, tuple[PartitionSpec, ...]] = frozendict()
 
     def find_schema(self, name: str) -> TableSchema | None:
         """The schema of a table, None if there is no such table."""

@@ -9,7 +9,6 @@ when the scenario is read; a file is read when the load is set up.
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Any, Literal
 
 from pydantic import Field, model_validator
@@ -115,11 +114,11 @@ class YcsbProperties:
 
 def _build_core_workload(distribution: Distribution = "zipfian", **proportions: float) -> Mapping[str, Any]:
     zero_proportions = {"readproportion": 0.0, "updateproportion": 0.0}
-    return MappingProxyType({**zero_proportions, **proportions, "requestdistribution": distribution})
+    return frozendict({**zero_proportions, **proportions, "requestdistribution": distribution})
 
 
 #: The core workloads, as in workloads/workloada to workloadf of YCSB 0.17.
-CORE: Mapping[str, Mapping[str, Any]] = MappingProxyType(
+CORE: Mapping[str, Mapping[str, Any]] = frozendict(
     {
         "a": _build_core_workload(readproportion=0.5, updateproportion=0.5),
         "b": _build_core_workload(readproportion=0.95, updateproportion=0.05),

@@ -10,7 +10,6 @@ from abc import abstractmethod
 from bisect import bisect_left, bisect_right
 from collections.abc import Mapping, Sequence
 from itertools import accumulate
-from types import MappingProxyType
 from typing import Any, Literal
 
 from pydantic import Field
@@ -150,9 +149,7 @@ class TieredCompaction(CompactionPolicy):
         return level
 
 
-POLICIES: Mapping[str, type[CompactionPolicy]] = MappingProxyType(
-    {"levelled": LevelledCompaction, "tiered": TieredCompaction}
-)
+POLICIES: Mapping[str, type[CompactionPolicy]] = frozendict({"levelled": LevelledCompaction, "tiered": TieredCompaction})
 
 
 def resolve_compaction_policy(value: str | Mapping[str, Any] | CompactionPolicy) -> CompactionPolicy:

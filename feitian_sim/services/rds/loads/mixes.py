@@ -7,14 +7,13 @@ the settings that the scenario defines itself: rates, times, terminals and the n
 
 import re
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Literal
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.workloads.traces.account import OPERATIONS, TraceAccount
 
 #: TPC-C's transactions by their names there.
-TPCC: Mapping[str, str] = MappingProxyType(
+TPCC: Mapping[str, str] = frozendict(
     {
         "NewOrder": "new_order",
         "Payment": "payment",
@@ -27,7 +26,7 @@ TPCC: Mapping[str, str] = MappingProxyType(
 StatementKind = Literal["select", "select_for_update", "select_range", "update", "insert", "delete"]
 #: The statements of each transaction, in order. Source: BenchBase's procedures, whose joins count as one select for each
 #: table.
-SHAPES: Mapping[str, tuple[StatementKind, ...]] = MappingProxyType(
+SHAPES: Mapping[str, tuple[StatementKind, ...]] = frozendict(
     {
         # YCSB
         "ReadRecord": ("select",),

@@ -4,7 +4,6 @@ Source: TPC Benchmark C, revision 5.11, clause 2. Customers are chosen by number
 keying time before each transaction, and a think time after it (clause 5.2.5.4 and 5.2.5.7).
 """
 
-from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import SECOND, Steps, Stream, portable_math
@@ -27,7 +26,7 @@ class Waits(NamedTuple):
         return int(min(10.0, -portable_math.log(draws.uniform())) * self.thinking_s * SECOND)
 
 
-WAITS = MappingProxyType(
+WAITS = frozendict(
     {
         "new_order": Waits(18, 12),
         "payment": Waits(3, 12),
