@@ -48,41 +48,43 @@ or written. Those that take a scenario execute the code that it names, and print
 Names are imported on first use, so importing this package imports no large library.
 """
 
-from importlib import import_module
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from feitian_sim.api.functions import (
-        assess,
-        check,
-        compare,
-        durability,
-        export_sequence,
-        load,
-        resume,
-        run,
-        sensitivity,
-        sweep,
-        why,
-    )
-    from feitian_sim.api.results import (
-        CheckResults,
-        ComparisonResults,
-        DesignResults,
-        DurabilityResults,
-        Results,
-        RetiredResults,
-        SensitivityResults,
-        SequenceDiagram,
-        WhyResults,
-    )
-    from feitian_sim.checking.models import Register
-    from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError, ScenarioWarning
-    from feitian_sim.kuafu.call import CallFailed
-    from feitian_sim.report.figures.drawing.style import paper_style
-    from feitian_sim.workloads.custom import CustomLoad
-    from feitian_sim.workloads.servers.messages import handles
-    from feitian_sim.workloads.servers.server import Server
+lazy from feitian_sim.api.functions import (
+    assess,
+    check,
+    compare,
+    durability,
+    export_sequence,
+    load,
+    resume,
+    run,
+    sensitivity,
+    sweep,
+    why,
+)
+lazy from feitian_sim.api.results import (
+    CheckResults,
+    ComparisonResults,
+    DesignResults,
+    DurabilityResults,
+    Results,
+    RetiredResults,
+    SensitivityResults,
+    SequenceDiagram,
+    WhyResults,
+)
+lazy from feitian_sim.checking.models import Register
+lazy from feitian_sim.kernel.errors import (
+    EnvironmentFailure,
+    FeitianError,
+    InvariantError,
+    ScenarioError,
+    ScenarioWarning,
+)
+lazy from feitian_sim.kuafu.call import CallFailed
+lazy from feitian_sim.report.figures.drawing.style import paper_style
+lazy from feitian_sim.workloads.custom import CustomLoad
+lazy from feitian_sim.workloads.servers.messages import handles
+lazy from feitian_sim.workloads.servers.server import Server
 
 __all__ = [
     "CallFailed",
@@ -117,36 +119,3 @@ __all__ = [
     "sweep",
     "why",
 ]
-
-#: The modules that define the names above, the cheapest first.
-_MODULES = ("kernel.errors", "api.results", "api.functions", "report.figures.drawing.style")
-#: The names that plug-ins import, each with its module. They need none of the modules above.
-_PLUGIN_MODULES = {
-    "CallFailed": "kuafu.call",
-    "CustomLoad": "workloads.custom",
-    "Register": "checking.models",
-    "Server": "workloads.servers.server",
-    "handles": "workloads.servers.messages",
-}
-#: Removed functions and their replacements.
-_REPLACED = {
-    "find": "feitian_sim.sweep, with the values to try",
-    "plan": "feitian_sim.assess, with the purchases as variants and the objective design.usd_per_year",
-    "place": "feitian_sim.assess, with quick=True",
-}
-
-if not TYPE_CHECKING:
-
-    def __getattr__(name: str) -> object:
-        if name in _REPLACED:
-            raise AttributeError(f"{__name__}.{name} was removed: use {_REPLACED[name]}")
-        if name in _PLUGIN_MODULES:
-            return getattr(import_module(f"{__name__}.{_PLUGIN_MODULES[name]}"), name)
-        for module in _MODULES if name in __all__ else ():
-            found = getattr(import_module(f"{__name__}.{module}"), name, None)
-            if getattr(found, "__module__", None) == f"{__name__}.{module}":
-                return found
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-
-    def __dir__() -> list[str]:
-        return sorted({*globals(), *__all__})

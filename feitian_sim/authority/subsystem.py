@@ -5,6 +5,10 @@ from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.loads.config import KeyRotationLoad
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, every_machine, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive
+lazy from feitian_sim.authority import facts, messages
+lazy from feitian_sim.authority.invariants import create_invariants
+lazy from feitian_sim.authority.loads.key_rotation import KeyRotation
+lazy from feitian_sim.authority.wiring import AuthorityCell
 
 ZHONGKUI = Subsystem(
     name="zhongkui",
@@ -21,8 +25,10 @@ ZHONGKUI = Subsystem(
         ),
         show_if_positive("zhongkui.denied_count", "Requests denied"),
     ),
-    build="feitian_sim.authority.wiring:AuthorityCell",
-    invariants="feitian_sim.authority.invariants:create_invariants",
+    build=lambda: AuthorityCell,
+    facts=lambda: (facts,),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
     needs=("nuwa",),
     automatic=True,
     roles={
@@ -32,9 +38,5 @@ ZHONGKUI = Subsystem(
     elected=("zhongkui.authority",),
     metrics=metrics.METRICS,
     periods=metrics.LEADERSHIP.list_periods,
-    loads=(
-        LoadKind(
-            KeyRotationLoad, "feitian_sim.authority.loads.key_rotation:KeyRotation", needs=("nuwa",), disruptive=True
-        ),
-    ),
+    loads=(LoadKind(KeyRotationLoad, lambda: KeyRotation, needs=("nuwa",), disruptive=True),),
 )

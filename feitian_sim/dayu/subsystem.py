@@ -1,14 +1,16 @@
 """Declaration of the subsystem Dayu."""
 
-from typing import TYPE_CHECKING
-
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, SOURCE_ROLE
 from feitian_sim.runtime.health import inspect_log
 from feitian_sim.runtime.subsystem import Layout, Subsystem, create_quorum_choice, every_server, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive
-
-if TYPE_CHECKING:
-    from feitian_sim.dayu.config import DayuConfig
+lazy from feitian_sim.dayu import facts, messages
+lazy from feitian_sim.dayu.config import DayuConfig
+lazy from feitian_sim.dayu.decisions import describe_decisions
+lazy from feitian_sim.dayu.invariants import create_invariants
+lazy from feitian_sim.dayu.metrics import METRICS, list_periods
+lazy from feitian_sim.dayu.stalls import diagnose
+lazy from feitian_sim.dayu.wiring import DayuCell
 
 
 def _place_source(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
@@ -19,7 +21,7 @@ def _place_source(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
 
 DAYU = Subsystem(
     name="dayu",
-    config="feitian_sim.dayu.config:DayuConfig",
+    config=lambda: DayuConfig,
     administered=True,
     description="The deployment system: it installs and upgrades all others.",
     title="Dayu (deployment)",
@@ -30,8 +32,10 @@ DAYU = Subsystem(
         show_if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
         show_if_positive("dayu.bad_version_machines_count", "Machines with a bad version"),
     ),
-    build="feitian_sim.dayu.wiring:DayuCell",
-    invariants="feitian_sim.dayu.invariants:create_invariants",
+    build=lambda: DayuCell,
+    facts=lambda: (facts,),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
     roles={
         MASTER_ROLE: one_per_rack("servers", place=6, has_first_leader=True),
         SOURCE_ROLE: _place_source,
@@ -40,9 +44,9 @@ DAYU = Subsystem(
     bare=lambda config, layout: every_server(config, layout) if config.bare else (),
     quorums=(MASTER_ROLE,),
     choices=(create_quorum_choice("dayu"),),
-    metrics="feitian_sim.dayu.metrics:METRICS",
-    periods="feitian_sim.dayu.metrics:list_periods",
+    metrics=lambda: METRICS,
+    periods=lambda: list_periods,
     health=lambda cell: inspect_log(MASTER_ROLE, cell.group),
-    decisions="feitian_sim.dayu.decisions:describe_decisions",
-    diagnose="feitian_sim.dayu.stalls:diagnose",
+    decisions=lambda: describe_decisions,
+    diagnose=lambda: diagnose,
 )

@@ -1,5 +1,6 @@
 """The table of the kinds of study, and what needs it: recognising a results folder, and reading its request."""
 
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -16,24 +17,27 @@ from feitian_sim.experiments.studies.run import Run
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.experiments.studies.status import locate_study
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.trust import use_replay_trust
+lazy from feitian_sim.experiments.compare.compare import Compare
+lazy from feitian_sim.experiments.planning.commands.assess import Assess
+lazy from feitian_sim.experiments.planning.commands.durability import Durability
+lazy from feitian_sim.experiments.sensitivity.study import Sensitivity
+lazy from feitian_sim.experiments.sweep.sweep import Sweep
 
-#: Where each kind is defined. The report of one study does not import the others.
-KINDS = {
-    "durability": "feitian_sim.experiments.planning.commands.durability:Durability",
-    "sensitivity": "feitian_sim.experiments.sensitivity.study:Sensitivity",
-    "compare": "feitian_sim.experiments.compare.compare:Compare",
-    "assess": "feitian_sim.experiments.planning.commands.assess:Assess",
-    "sweep": "feitian_sim.experiments.sweep.sweep:Sweep",
-    "run": "feitian_sim.experiments.studies.run:Run",
+#: Imports each kind. The report of one study does not import the others.
+KINDS: dict[str, Callable[[], type[StudyKind]]] = {
+    "durability": lambda: Durability,
+    "sensitivity": lambda: Sensitivity,
+    "compare": lambda: Compare,
+    "assess": lambda: Assess,
+    "sweep": lambda: Sweep,
+    "run": lambda: Run,
 }
 
 
 def import_kind(name: str) -> type[StudyKind]:
     """Return the kind of study with one of the names in :data:`KINDS`."""
-    kind: type[StudyKind] = resolve_reference(KINDS[name])
-    return kind
+    return KINDS[name]()
 
 
 def read_study_kind(folder: Path) -> type[StudyKind]:

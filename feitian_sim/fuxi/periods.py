@@ -3,8 +3,9 @@
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.facts import MachineLost
-from feitian_sim.fuxi.job.attempts import RERUNS_STATE, mark_reruns, read_attempts
+from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
 from feitian_sim.fuxi.metrics import LEADERSHIP
+from feitian_sim.fuxi.ports import RERUNS_STATE
 from feitian_sim.fuxi.service.metrics import list_partition_periods
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import Interval

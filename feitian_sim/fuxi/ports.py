@@ -35,3 +35,5 @@ def format_workers_address(machine: str) -> str:
 
 #: The kinds of load that submit jobs.
 JOB_KINDS = ("fuxi-jobs", "fuxi-trace")
+#: What the timeline calls the attempts that :func:`~feitian_sim.fuxi.job.attempts.mark_reruns` marks.
+RERUNS_STATE = "task reruns"

@@ -13,12 +13,38 @@ from feitian_sim.runtime.subsystem import (
     Subsystem,
     every_server,
     one_per_rack,
-    resolve_reference,
 )
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive
+lazy from feitian_sim.fuxi import facts, messages, trace_facts, worker_messages
+lazy from feitian_sim.fuxi.batched.cell import BatchedFuxi
+lazy from feitian_sim.fuxi.config import FuxiConfig
+lazy from feitian_sim.fuxi.decisions import describe_decisions
+lazy from feitian_sim.fuxi.diagnostics import diagnose
+lazy from feitian_sim.fuxi.invariants import create_invariants
+lazy from feitian_sim.fuxi.job import facts as job_facts
+lazy from feitian_sim.fuxi.job import job_messages
+lazy from feitian_sim.fuxi.job.task_components import Dispatcher, Speculator
+lazy from feitian_sim.fuxi.lint import ERRORS, WARNINGS
+lazy from feitian_sim.fuxi.load_limits import LOAD_LIMITS
+lazy from feitian_sim.fuxi.loads import facts as load_facts
+lazy from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+lazy from feitian_sim.fuxi.loads.custom_classes import list_job_load_classes, list_service_classes
+lazy from feitian_sim.fuxi.loads.jobs import FuxiJobs, FuxiTrace
+lazy from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
+lazy from feitian_sim.fuxi.loads.service import FuxiService
+lazy from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
+lazy from feitian_sim.fuxi.metrics import METRICS
+lazy from feitian_sim.fuxi.periods import list_periods
+lazy from feitian_sim.fuxi.scheduler.fairness import FAIRNESS, FairnessPolicy
+lazy from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineChoice
+lazy from feitian_sim.fuxi.scheduler.matching import Matcher
+lazy from feitian_sim.fuxi.scheduler.preemption import Preemption
+lazy from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
+lazy from feitian_sim.fuxi.service import facts as service_facts
+lazy from feitian_sim.fuxi.service import messages as service_messages
+lazy from feitian_sim.fuxi.wiring import FuxiCell
 
 if TYPE_CHECKING:
-    from feitian_sim.fuxi.config import FuxiConfig
     from feitian_sim.runtime.cell_context import CellContext
 
 
@@ -39,16 +65,16 @@ def _list_virtual_keys(scenario: Any) -> Iterator[str]:
 
 
 def _build(context: CellContext, config: FuxiConfig, **options: Any) -> object:
-    cell = "batched.cell:BatchedFuxi" if config.is_batched else "wiring:FuxiCell"
-    return resolve_reference(f"feitian_sim.fuxi.{cell}")(context, config, **options)
+    cell = BatchedFuxi if config.is_batched else FuxiCell
+    return cell(context, config, **options)
 
 
 FUXI = Subsystem(
     name="fuxi",
-    config="feitian_sim.fuxi.config:FuxiConfig",
+    config=lambda: FuxiConfig,
     description="Resources, jobs and services.",
-    lint="feitian_sim.fuxi.lint:ERRORS",
-    warnings="feitian_sim.fuxi.lint:WARNINGS",
+    lint=lambda: ERRORS,
+    warnings=lambda: WARNINGS,
     title="Fuxi (scheduler)",
     summary=(
         SummaryRow("fuxi.job_completion_s.mean", "Mean job completion time"),
@@ -70,7 +96,9 @@ FUXI = Subsystem(
         ),
     ),
     build=_build,
-    invariants="feitian_sim.fuxi.invariants:create_invariants",
+    facts=lambda: (facts, trace_facts, job_facts, service_facts, load_facts),
+    messages=lambda: (messages, worker_messages, job_messages, service_messages),
+    invariants=lambda: create_invariants,
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("simulated_masters", place=3, has_first_leader=True),
@@ -80,27 +108,15 @@ FUXI = Subsystem(
     },
     elected=(MASTER_ROLE,),
     choices=(
-        Choice(
-            "fuxi.schedule.fairness",
-            "fairness policy",
-            "feitian_sim.fuxi.scheduler.fairness:FAIRNESS",
-            "feitian_sim.fuxi.scheduler.fairness:FairnessPolicy",
-            ("key",),
-        ),
+        Choice("fuxi.schedule.fairness", "fairness policy", lambda: FAIRNESS, lambda: FairnessPolicy, ("key",)),
         Choice(
             "fuxi.schedule.machine_choice",
             "machine choice",
-            "feitian_sim.fuxi.scheduler.machine_choice:MACHINE_CHOICES",
-            "feitian_sim.fuxi.scheduler.machine_choice:MachineChoice",
+            lambda: MACHINE_CHOICES,
+            lambda: MachineChoice,
             ("choose", "at_once"),
         ),
-        Choice(
-            "fuxi.schedule.preemption",
-            "preemption policy",
-            "feitian_sim.fuxi.scheduler.victim_choice:PREEMPTION",
-            "feitian_sim.fuxi.scheduler.victim_choice:PreemptionPolicy",
-            ("rank",),
-        ),
+        Choice("fuxi.schedule.preemption", "preemption policy", lambda: PREEMPTION, lambda: PreemptionPolicy, ("rank",)),
     ),
     numbers=(
         Number(
@@ -127,46 +143,48 @@ FUXI = Subsystem(
         ResourceType("fuxi_quota", "Fuxi group quota", "fuxi.schedule.groups.maximum", meter="queue"),
         ResourceType("fuxi_masters", "cluster share for JobMasters", "fuxi.schedule.master_share", meter="queue"),
     ),
-    load_limits="feitian_sim.fuxi.load_limits:LOAD_LIMITS",
+    load_limits=lambda: LOAD_LIMITS,
     components=(
-        ComponentKind("matcher", "feitian_sim.fuxi.scheduler.matching:Matcher", waives=("fuxi-order",)),
-        ComponentKind("preemption", "feitian_sim.fuxi.scheduler.preemption:Preemption"),
-        ComponentKind("dispatcher", "feitian_sim.fuxi.job.task_components:Dispatcher"),
-        ComponentKind("speculator", "feitian_sim.fuxi.job.task_components:Speculator"),
+        ComponentKind("matcher", lambda: Matcher, waives=("fuxi-order",)),
+        ComponentKind("preemption", lambda: Preemption),
+        ComponentKind("dispatcher", lambda: Dispatcher),
+        ComponentKind("speculator", lambda: Speculator),
     ),
-    metrics="feitian_sim.fuxi.metrics:METRICS",
+    metrics=lambda: METRICS,
     load_metrics="fuxi.job_completion_s fuxi.request_latency_s",
     loads=(
         LoadKind(
-            "feitian_sim.fuxi.loads.config:FuxiJobsLoad",
-            "feitian_sim.fuxi.loads.jobs:FuxiJobs",
+            lambda: FuxiJobsLoad,
+            lambda: FuxiJobs,
             kind="fuxi-jobs",
             noun="job",
+            runs_jobs=True,
             needs=("fuxi",),
-            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
-            classes="feitian_sim.fuxi.loads.custom_classes:list_job_load_classes",
+            metrics=lambda: FUXI_LOAD_METRICS,
+            classes=lambda: list_job_load_classes,
         ),
         LoadKind(
-            "feitian_sim.fuxi.loads.config:FuxiTraceLoad",
-            "feitian_sim.fuxi.loads.jobs:FuxiTrace",
+            lambda: FuxiTraceLoad,
+            lambda: FuxiTrace,
             kind="fuxi-trace",
             noun="job",
+            runs_jobs=True,
             needs=("fuxi",),
-            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
+            metrics=lambda: FUXI_LOAD_METRICS,
         ),
         LoadKind(
-            "feitian_sim.fuxi.loads.service_config:FuxiServiceLoad",
-            "feitian_sim.fuxi.loads.service:FuxiService",
+            lambda: FuxiServiceLoad,
+            lambda: FuxiService,
             kind="fuxi-service",
             needs=("fuxi", "pangu"),
-            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
-            classes="feitian_sim.fuxi.loads.custom_classes:list_service_classes",
+            metrics=lambda: FUXI_LOAD_METRICS,
+            classes=lambda: list_service_classes,
         ),
     ),
     features=_list_features,
     health=lambda cell: cell.inspect_health(),
-    periods="feitian_sim.fuxi.periods:list_periods",
-    diagnose="feitian_sim.fuxi.diagnostics:diagnose",
+    periods=lambda: list_periods,
+    diagnose=lambda: diagnose,
     cost=lambda cell: cell.measure_cost(),
-    decisions="feitian_sim.fuxi.decisions:describe_decisions",
+    decisions=lambda: describe_decisions,
 )

@@ -33,10 +33,35 @@ from feitian_sim.runtime.subsystem import (
     every_server,
     log_window,
     one_per_rack,
-    resolve_reference,
 )
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_loss
 from feitian_sim.workloads.metrics import TRACE_METRICS
+lazy from feitian_sim.pangu.batched import facts as batched_facts
+lazy from feitian_sim.pangu.batched import request_facts
+lazy from feitian_sim.pangu.diagnostics import diagnose
+lazy from feitian_sim.pangu.facts import core as core_facts
+lazy from feitian_sim.pangu.facts import moves as move_facts
+lazy from feitian_sim.pangu.facts import stripes as stripe_facts
+lazy from feitian_sim.pangu.facts import trace as trace_facts
+lazy from feitian_sim.pangu.invariants import create_invariants
+lazy from feitian_sim.pangu.lint.rules import ERRORS, WARNINGS
+lazy from feitian_sim.pangu.load_limits import LOAD_LIMITS
+lazy from feitian_sim.pangu.loads.block_history import BlockHistory
+lazy from feitian_sim.pangu.loads.block_trace import BlockTraceReplay
+lazy from feitian_sim.pangu.loads.file_history import FileHistory
+lazy from feitian_sim.pangu.loads.file_operations import FileLoad
+lazy from feitian_sim.pangu.loads.invalid_requests import PanguTenant
+lazy from feitian_sim.pangu.loads.log_history import LogHistory
+lazy from feitian_sim.pangu.loads.online import OnlineProcesses
+lazy from feitian_sim.pangu.master.repair import RepairPlanner
+lazy from feitian_sim.pangu.messages import blocks as block_messages
+lazy from feitian_sim.pangu.messages import chunks as chunk_messages
+lazy from feitian_sim.pangu.messages import master as master_messages
+lazy from feitian_sim.pangu.messages import stripes as stripe_messages
+lazy from feitian_sim.pangu.messages.error_codes import list_error_codes
+lazy from feitian_sim.pangu.metrics.periods import list_periods
+lazy from feitian_sim.pangu.rebalance.planner import Planner
+lazy from feitian_sim.pangu.wiring import PanguCell
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.cell_context import CellContext
@@ -48,15 +73,15 @@ def _build(
     """Build the explicit cell, or start the batched one on the layout that the platform has placed."""
     if start_batched is not None:
         return start_batched()
-    return resolve_reference("feitian_sim.pangu.wiring:PanguCell")(context, config, **options)
+    return PanguCell(context, config, **options)
 
 
 PANGU = Subsystem(
     name="pangu",
     config=PanguConfig,
     description="The distributed file system.",
-    lint="feitian_sim.pangu.lint.rules:ERRORS",
-    warnings="feitian_sim.pangu.lint.rules:WARNINGS",
+    lint=lambda: ERRORS,
+    warnings=lambda: WARNINGS,
     title="Pangu (storage)",
     summary=(
         SummaryRow("pangu.leaderless_s.max", "Longest time without a master"),
@@ -72,14 +97,16 @@ PANGU = Subsystem(
         SummaryRow("pangu.growth_moved_ratio", "Data to move when the cluster grows"),
     ),
     build=_build,
-    invariants="feitian_sim.pangu.invariants:create_invariants",
+    facts=lambda: (core_facts, move_facts, stripe_facts, trace_facts, batched_facts, request_facts),
+    messages=lambda: (master_messages, chunk_messages, block_messages, stripe_messages),
+    invariants=lambda: create_invariants,
     needs=("nuwa",),
     roles={"pangu.master": one_per_rack("masters", place=0, has_first_leader=True), "pangu.chunkserver": every_server},
     quorums=("pangu.master",),
     decisions=lambda tables: describe_log_catch_ups("pangu.masters", tables),
     health=lambda cell: cell.inspect_health(),
-    periods="feitian_sim.pangu.metrics.periods:list_periods",
-    diagnose="feitian_sim.pangu.diagnostics:diagnose",
+    periods=lambda: list_periods,
+    diagnose=lambda: diagnose,
     choices=(
         Choice(
             "pangu.placement", "placement", POLICIES, PlacementPolicy, ("prepare", "place", "place_many", "satisfied")
@@ -98,7 +125,7 @@ PANGU = Subsystem(
         *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
         *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
     ),
-    error_codes_in="feitian_sim.pangu.messages.error_codes:list_error_codes",
+    error_codes_in=lambda: list_error_codes,
     parameters=("repair", "drain", "scrub", "request"),
     numbers=(
         Number(
@@ -113,14 +140,10 @@ PANGU = Subsystem(
         ResourceType("chunk_server", "Pangu read threads", "pangu.admission.threads", meter="slots"),
         ResourceType("chunk_writes", "concurrent appends per chunk", "load.append.files", meter="queue"),
     ),
-    load_limits="feitian_sim.pangu.load_limits:LOAD_LIMITS",
+    load_limits=lambda: LOAD_LIMITS,
     components=(
-        ComponentKind(
-            "repair_planner",
-            "feitian_sim.pangu.master.repair:RepairPlanner",
-            explicit_only="it plans repairs in a compiled loop",
-        ),
-        ComponentKind("rebalance_planner", "feitian_sim.pangu.rebalance.planner:Planner"),
+        ComponentKind("repair_planner", lambda: RepairPlanner, explicit_only="it plans repairs in a compiled loop"),
+        ComponentKind("rebalance_planner", lambda: Planner),
     ),
     metrics=(
         *metrics.METRICS,
@@ -134,15 +157,15 @@ PANGU = Subsystem(
     load_metrics="pangu.*_latency_s pangu.goodput_per_s pangu.read_bytes_per_s pangu.write_bytes_per_s "
     "pangu.operations_failed_count",
     loads=(
-        LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
-        LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
-        LoadKind(AppendLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
-        LoadKind(MixLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
-        LoadKind(OnlineLoad, "feitian_sim.pangu.loads.online:OnlineProcesses", needs=("pangu",)),
-        LoadKind(BlockTraceLoad, "feitian_sim.pangu.loads.block_trace:BlockTraceReplay", ("pangu",), TRACE_METRICS),
-        LoadKind(FileHistoryLoad, "feitian_sim.pangu.loads.file_history:FileHistory", needs=("pangu",)),
-        LoadKind(LogHistoryLoad, "feitian_sim.pangu.loads.log_history:LogHistory", needs=("pangu",)),
-        LoadKind(BlockHistoryLoad, "feitian_sim.pangu.loads.block_history:BlockHistory", needs=("pangu",)),
+        LoadKind(WriteLoad, lambda: FileLoad, needs=("pangu",)),
+        LoadKind(ReadLoad, lambda: FileLoad, needs=("pangu",)),
+        LoadKind(AppendLoad, lambda: FileLoad, needs=("pangu",)),
+        LoadKind(MixLoad, lambda: FileLoad, needs=("pangu",)),
+        LoadKind(OnlineLoad, lambda: OnlineProcesses, needs=("pangu",)),
+        LoadKind(BlockTraceLoad, lambda: BlockTraceReplay, ("pangu",), TRACE_METRICS),
+        LoadKind(FileHistoryLoad, lambda: FileHistory, needs=("pangu",)),
+        LoadKind(LogHistoryLoad, lambda: LogHistory, needs=("pangu",)),
+        LoadKind(BlockHistoryLoad, lambda: BlockHistory, needs=("pangu",)),
     ),
-    invalid_requests="feitian_sim.pangu.loads.invalid_requests:PanguTenant",
+    invalid_requests=lambda: PanguTenant,
 )

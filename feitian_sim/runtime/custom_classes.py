@@ -14,7 +14,7 @@ class Named:
     path: KeyPath
     reference: str
     options: Mapping[str, Any]
-    contract: str
+    contract: type[Any]
     methods: tuple[str, ...]
     #: The key that messages point at, where it is not the path itself.
     place: KeyPath = ()

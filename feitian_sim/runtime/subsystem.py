@@ -2,13 +2,15 @@
 
 A subsystem declares itself in its package's ``subsystem.py``. The scenario's keys, the roles that faults can name, the
 metrics, the invariants and the kinds of load are read from that declaration, and runs are built from it. Every command
-that reads a scenario imports the declarations, so they must not import the rest of their package: they reference its
-objects as ``"module:name"``, and a module is imported only when a scenario uses it.
+that reads a scenario imports the declarations, so they import the rest of their package with ``lazy from``. A lazy name
+is imported at its first use, so they give it as ``lambda: name``: its module is imported only when a scenario needs it.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from importlib import import_module
+from inspect import CO_VARARGS, CO_VARKEYWORDS
+from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any, get_args
 
 from pydantic import BaseModel
@@ -17,25 +19,35 @@ from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.hardware.server_placement import place_leader_first, spread_over_racks
 from feitian_sim.kernel.measures.metric import Metric
 from feitian_sim.runtime.summary import SummaryRow
+lazy from feitian_sim.paxos.quorums import QUORUM_SYSTEMS, QuorumSystem
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
+    from feitian_sim.runtime.lint import LintRule
     from feitian_sim.runtime.load_limits import RelatedKeys, Wait
 
-#: An object, or where it is: ``"module:name"``, imported when it is first needed.
+#: A function or class that takes arguments, or a way to import it when it is first needed: ``lambda: name`` of a lazy
+#: import, or ``"module:name"``.
 Reference = str | Callable[..., Any]
 
 
 def resolve_reference(reference: Reference) -> Any:
-    """Import and return the object that a ``"module:name"`` reference names. Return other values unchanged."""
-    if not isinstance(reference, str):
-        return reference
-    module, _, name = reference.partition(":")
-    return getattr(import_module(module), name)
+    """Import and return the object that ``lambda: name`` or ``"module:name"`` names. Return other values unchanged."""
+    if isinstance(reference, str):
+        module, _, name = reference.partition(":")
+        return getattr(import_module(module), name)
+    if isinstance(reference, FunctionType) and not _has_parameters(reference):
+        return reference()
+    return reference
+
+
+def _has_parameters(function: FunctionType) -> bool:
+    code = function.__code__
+    return bool(code.co_argcount or code.co_kwonlyargcount or code.co_flags & (CO_VARARGS | CO_VARKEYWORDS))
 
 
 class Lazy[Value]:
-    """A dataclass field that takes a value or its ``"module:name"``, and imports the value when it is read.
+    """A dataclass field that takes a value, ``lambda: name`` or ``"module:name"``, and imports the value when it is read.
 
     ``Lazy()`` is a required field. mypy takes it for a default, so the required fields after it need a ``type: ignore``.
     """
@@ -46,7 +58,7 @@ class Lazy[Value]:
     def __set_name__(self, owner: type, name: str) -> None:
         self._name = name
 
-    def __set__(self, instance: object, value: Value | str) -> None:
+    def __set__(self, instance: object, value: Value | Callable[[], Value] | str) -> None:
         vars(instance)[self._name] = value
 
     def __get__(self, instance: object, owner: type) -> Value:
@@ -135,6 +147,8 @@ class LoadKind:
     kind: str = ""
     #: What a report calls one of its requests.
     noun: str = "request"
+    #: Whether its requests are jobs, which faults hit while they run, however late they end.
+    runs_jobs: bool = False
 
     @property
     def name(self) -> str:
@@ -186,8 +200,8 @@ class ComponentKind:
 
 def create_quorum_choice(subsystem: str) -> Choice:
     """Return the choice of the quorum system of a subsystem's replicated log."""
-    table, base = "feitian_sim.paxos.quorums:QUORUM_SYSTEMS", "feitian_sim.paxos.quorums:QuorumSystem"
-    return Choice(f"{subsystem}.log.quorums", "quorum system", table, base, ("is_phase1_quorum", "is_phase2_quorum"))
+    methods = ("is_phase1_quorum", "is_phase2_quorum")
+    return Choice(f"{subsystem}.log.quorums", "quorum system", lambda: QUORUM_SYSTEMS, lambda: QuorumSystem, methods)
 
 
 @dataclass(frozen=True, eq=False)
@@ -204,11 +218,10 @@ class Subsystem:
     build: Reference  # type: ignore[misc]
     #: Its name and purpose for a reader who does not know it, such as ``Nuwa (coordination)``; ``name`` if empty.
     title: str = ""
-    #: Where its lint rules are, as ``"module:name"`` of a tuple of :data:`~feitian_sim.runtime.lint.LintRule`. The
-    #: problems that they find reject the scenario.
-    lint: str | None = None
+    #: Its lint rules. The problems that they find reject the scenario.
+    lint: Lazy[Sequence[LintRule]] = Lazy(())
     #: As ``lint``, for rules that only warn. They run when the scenario has no errors.
-    warnings: str | None = None
+    warnings: Lazy[Sequence[LintRule]] = Lazy(())
     #: Subsystems that must be in the scenario too. They are built before this one. An optional dependency must precede it
     #: in the table instead.
     needs: tuple[str, ...] = ()
@@ -281,6 +294,10 @@ class Subsystem:
     #: Machines that start without software (:attr:`feitian_sim.hardware.Machine.is_bare`), because this subsystem
     #: installs it.
     bare: Placement = lambda config, layout: ()
+    #: The modules that define its facts, and those that define its messages. Lint checks the names in the triggers of
+    #: faults against them, and ``feitian check`` draws triggers from the facts. Without them, any name is accepted.
+    facts: Lazy[tuple[ModuleType, ...]] = Lazy(())
+    messages: Lazy[tuple[ModuleType, ...]] = Lazy(())
 
     @property
     def is_tenant_service(self) -> bool:

@@ -19,8 +19,6 @@ the schema for editors, :mod:`.reference.explain` documents keys for users, :mod
 and :mod:`.metrics` is the library of all metrics.
 """
 
-from typing import TYPE_CHECKING, Any
-
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.expectations import Expectation, Outcome, parse_expectation
@@ -30,8 +28,9 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.reference.explain import explain, list_scenario_keys
 from feitian_sim.scenario.reference.schema import build_scenario_schema
 
-if TYPE_CHECKING:
-    from feitian_sim.scenario.platform.wiring import Platform, RunResult, build
+# Reading and explaining scenarios must be quick. Only building one needs the machinery of all subsystems.
+# ``load`` cannot be lazy: the first import of the module of that name would replace the function.
+lazy from feitian_sim.scenario.platform.wiring import Platform, RunResult, build
 
 __all__ = [
     "Expectation",
@@ -53,12 +52,3 @@ __all__ = [
     "load_text",
     "parse_expectation",
 ]
-
-
-def __getattr__(name: str) -> Any:
-    # Reading and explaining scenarios must be quick. Only building one needs the machinery of all subsystems.
-    if name in {"Platform", "RunResult", "build"}:
-        from feitian_sim.scenario.platform import wiring
-
-        return getattr(wiring, name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

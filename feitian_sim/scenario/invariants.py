@@ -24,6 +24,7 @@ from feitian_sim.runtime.invariants import create_invariants as runtime_invarian
 from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.invalid_requests.invariants import create_invariants as request_invariants
+lazy from feitian_sim.operations.invariants import create_invariants as operation_invariants
 
 #: The subsystems whose invariants come first. The others follow in the order of the table of subsystems.
 _FIRST = ("nuwa", "zhongkui", "pangu", "fuxi", "shennong", "dayu")
@@ -73,7 +74,7 @@ def _create_invariants(config: CheckConfig, subsystems: Iterable[Subsystem]) -> 
         runtime_invariants,
         *(resolve_reference(system.invariants) for system in ordered),
         request_invariants,
-        resolve_reference("feitian_sim.operations.invariants:create_invariants"),
+        operation_invariants,
     ):
         found += create(context)
     return sorted(found, key=lambda invariant: invariant.when == "liveness")

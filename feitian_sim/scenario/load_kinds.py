@@ -29,18 +29,25 @@ from feitian_sim.workloads.nuwa.metrics import LOCK_METRICS, NUWA_METRICS
 from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.rpc.config import RpcLoad
 from feitian_sim.workloads.rpc.metrics import RPC_METRICS
+lazy from feitian_sim.faults.attack.load import Attack
+lazy from feitian_sim.operations.maintenance import Maintenance
+lazy from feitian_sim.workloads.hardware.flows import FlowReplay
+lazy from feitian_sim.workloads.hardware.request_queue import RequestQueue
+lazy from feitian_sim.workloads.invalid_requests.load import InvalidRequests
+lazy from feitian_sim.workloads.nuwa.clients import NuwaClients
+lazy from feitian_sim.workloads.nuwa.history import NuwaHistory
+lazy from feitian_sim.workloads.nuwa.locks import LockClients
+lazy from feitian_sim.workloads.rpc.calls import RpcProcesses
 
 #: Kinds that no subsystem can declare; :func:`load_kinds` adds two whose choices depend on the subsystems.
 _GENERAL = (
-    LoadKind(FlowsLoad, "feitian_sim.workloads.hardware.flows:FlowReplay"),
-    LoadKind(RequestsLoad, "feitian_sim.workloads.hardware.request_queue:RequestQueue", metrics=REQUEST_METRICS),
-    LoadKind(NuwaLoad, "feitian_sim.workloads.nuwa.clients:NuwaClients", needs=("nuwa",), metrics=NUWA_METRICS),
-    LoadKind(NuwaHistoryLoad, "feitian_sim.workloads.nuwa.history:NuwaHistory", needs=("nuwa",)),
-    LoadKind(LockLoad, "feitian_sim.workloads.nuwa.locks:LockClients", needs=("nuwa",), metrics=LOCK_METRICS),
-    LoadKind(RpcLoad, "feitian_sim.workloads.rpc.calls:RpcProcesses", metrics=RPC_METRICS),
-    LoadKind(
-        AttackLoad, "feitian_sim.faults.attack.load:Attack", needs=("nuwa",), metrics=ATTACK_METRICS, disruptive=True
-    ),
+    LoadKind(FlowsLoad, lambda: FlowReplay),
+    LoadKind(RequestsLoad, lambda: RequestQueue, metrics=REQUEST_METRICS),
+    LoadKind(NuwaLoad, lambda: NuwaClients, needs=("nuwa",), metrics=NUWA_METRICS),
+    LoadKind(NuwaHistoryLoad, lambda: NuwaHistory, needs=("nuwa",)),
+    LoadKind(LockLoad, lambda: LockClients, needs=("nuwa",), metrics=LOCK_METRICS),
+    LoadKind(RpcLoad, lambda: RpcProcesses, metrics=RPC_METRICS),
+    LoadKind(AttackLoad, lambda: Attack, needs=("nuwa",), metrics=ATTACK_METRICS, disruptive=True),
 )
 
 
@@ -63,8 +70,8 @@ def load_kinds(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[LoadKind
     return (
         *(kind for subsystem in subsystems for kind in subsystem.loads),
         *_GENERAL,
-        LoadKind(invalid_requests, "feitian_sim.workloads.invalid_requests.load:InvalidRequests", disruptive=True),
-        LoadKind(maintenance, "feitian_sim.operations.maintenance:Maintenance", disruptive=True),
+        LoadKind(invalid_requests, lambda: InvalidRequests, disruptive=True),
+        LoadKind(maintenance, lambda: Maintenance, disruptive=True),
     )
 
 

@@ -3,11 +3,13 @@
 import re
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import get_args
 
 import pytest
 
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 SCENARIO = """
@@ -78,9 +80,29 @@ def test_references_of_a_declaration_exist_and_loads_have_the_declared_kind(subs
     assert subsystem.config.model_fields
     assert all(metric.id for metric in subsystem.metrics)
     assert all(isinstance(code, str) for code in subsystem.error_codes)
+    assert all(map(callable, (*subsystem.lint, *subsystem.warnings)))
+    assert all(isinstance(component.base, type) for component in subsystem.components)
     for choice in subsystem.choices:
         assert choice.table or choice.key == "pangu.redundancy"
         assert isinstance(choice.extends, type)
     for kind in subsystem.loads:
         assert get_args(kind.config.model_fields["kind"].annotation) == (kind.name,)
         assert all(metric.id for metric in kind.metrics)
+        assert isinstance(resolve_reference(kind.run), type)
+
+
+@pytest.mark.parametrize("reference", ["re:escape", lambda: re.escape, re.escape], ids=["string", "lambda", "itself"])
+def test_each_form_of_a_reference_gives_the_object(reference) -> None:
+    assert resolve_reference(reference) is re.escape
+
+
+@pytest.mark.parametrize("function", [lambda cell: (), lambda *given: (), lambda **given: (), lambda *, cell: (), dict])
+def test_resolving_does_not_call_what_takes_arguments(function) -> None:
+    assert resolve_reference(function) is function
+
+
+def test_a_lambda_is_called_only_when_its_field_is_read() -> None:
+    calls = []
+    subsystem = replace(SUBSYSTEMS[0], error_codes=lambda: calls.append("imported") or ("busy",))
+    assert calls == []
+    assert subsystem.error_codes == ("busy",)

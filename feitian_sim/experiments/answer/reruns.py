@@ -5,13 +5,11 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from feitian_sim.fuxi.job.attempts import RERUNS_STATE as RERUNS_STATE
-from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
-from feitian_sim.fuxi.job.facts import ATTEMPTS_PER_MASTER, InstanceAbandoned, InstanceEnded, InstanceOpen
+from feitian_sim.fuxi.ports import RERUNS_STATE as RERUNS_STATE
 from feitian_sim.kernel.measures.metric import Tables
+lazy from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
+lazy from feitian_sim.fuxi.job.facts import ATTEMPTS_PER_MASTER, InstanceAbandoned, InstanceEnded, InstanceOpen
 
-#: The kinds of facts that describe an attempt.
-ATTEMPT_KINDS = (InstanceEnded.kind, InstanceAbandoned.kind, InstanceOpen.kind)
 #: The job, the task, the instance and the number of an attempt.
 type Attempt = tuple[str, str, int, int]
 ATTEMPT_COLUMNS = ("job", "task", "instance", "attempt")
@@ -24,6 +22,11 @@ class Rerun:
     start_s: float
     cause: str
     previous_machine: str
+
+
+def list_attempt_kinds() -> tuple[str, ...]:
+    """Return the kinds of facts that describe an attempt."""
+    return InstanceEnded.kind, InstanceAbandoned.kind, InstanceOpen.kind
 
 
 def explain_reruns(run: Tables) -> dict[Attempt, Rerun]:

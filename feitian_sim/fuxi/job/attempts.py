@@ -13,8 +13,6 @@ from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.facts import InstanceAbandoned, InstanceEnded, InstanceOpen
 from feitian_sim.kernel.measures.metric import Column, Tables, select_rows
 
-#: What the timeline calls the attempts that :func:`mark_reruns` marks.
-RERUNS_STATE = "task reruns"
 #: The columns that all three facts have.
 _COMMON = ("job", "task", "instance", "attempt", "machine", "started_s", "backup", "count")
 

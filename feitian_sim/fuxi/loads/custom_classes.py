@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.fuxi.job.description import TaskConfig
-from feitian_sim.fuxi.job.program import is_reference
+from feitian_sim.fuxi.job.program import JobProgram, TaskProgram, is_reference
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.job_templates import JobFile
@@ -13,12 +13,8 @@ from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath
-
-#: The base class of a user's own class, with the methods that it must have.
-TASK = ("feitian_sim.fuxi.job.program.TaskProgram", ("compute_ns", "output_bytes"))
-JOB = ("feitian_sim.fuxi.job.program.JobProgram", ("describe",))
-ROLE = ("feitian_sim.fuxi.service.program.PartitionProgram", ("load",))
-HOTSPOT = ("feitian_sim.fuxi.service.hotspot.HotspotPolicy", ("relieve",))
+lazy from feitian_sim.fuxi.service.hotspot import HotspotPolicy
+lazy from feitian_sim.fuxi.service.program import PartitionProgram
 
 
 def list_job_load_classes(
@@ -35,9 +31,10 @@ def list_service_classes(path: KeyPath, load: FuxiServiceLoad, *_: object) -> It
     service = load.service
     for name, role in service.roles.items():
         if is_reference(role.program):
-            yield Named((*path, "service", "roles", name, "program"), role.program, {}, *ROLE)
+            yield Named((*path, "service", "roles", name, "program"), role.program, {}, PartitionProgram, ("load",))
     if service.partitions is not None and is_reference(service.partitions.hot.kind):
-        yield Named((*path, "service", "partitions", "hot", "kind"), service.partitions.hot.kind, {}, *HOTSPOT)
+        key = (*path, "service", "partitions", "hot", "kind")
+        yield Named(key, service.partitions.hot.kind, {}, HotspotPolicy, ("relieve",))
 
 
 def _list_job_classes(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
@@ -46,7 +43,7 @@ def _list_job_classes(data: Any, top: KeyPath, job: Any, data_file: Callable[[st
         place = (
             (*top, "kind") if isinstance(reported, Mapping) and is_reference(reported.get("kind")) else (*top, "program")
         )
-        yield Named(top, job.program, job.options, *JOB, place)
+        yield Named(top, job.program, job.options, JobProgram, ("describe",), place)
         return
     if isinstance(job, JobFile):
         try:
@@ -66,7 +63,9 @@ def _list_task_classes(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool
         if isinstance(task, TaskConfig) and task.program is not None:
             reference, options = split_reference(task.program)
             place = (*path, name, "program")
-            yield Named(place, reference, options, *TASK, path if at_file else place)
+            yield Named(
+                place, reference, options, TaskProgram, ("compute_ns", "output_bytes"), path if at_file else place
+            )
 
 
 def _locate_job(data: Any, number: KeyPath) -> KeyPath:

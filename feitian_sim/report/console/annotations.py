@@ -13,11 +13,11 @@ import numpy as np
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.reruns import (
     ATTEMPT_COLUMNS,
-    ATTEMPT_KINDS,
     RERUNS_STATE,
     Attempt,
     Rerun,
     explain_reruns,
+    list_attempt_kinds,
 )
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.kernel.measures.tables import Column
@@ -37,11 +37,12 @@ TIMELINE_END = "timeline end"
 def annotate_run(run: StoredRun, answer: Answer) -> StoredRun:
     """Return a copy of a run with the added columns, and with the timeline of ``answer`` as a table."""
     members = Members(run)
-    reruns = explain_reruns(run.tables)
+    # The console of a run without Fuxi does not import it.
+    reruns = explain_reruns(run.tables) if any(kind.startswith("fuxi.") for kind in run.facts) else {}
     annotated = copy(run)
     annotated.facts = {kind: _add_machines(kind, columns, members) for kind, columns in run.facts.items()}
-    for kind in ATTEMPT_KINDS:
-        if reruns and kind in run.facts:
+    for kind in list_attempt_kinds() if reruns else ():
+        if kind in run.facts:
             annotated.facts[kind] = _add_reruns(run.facts[kind], reruns)
     annotated.facts[TIMELINE_KIND] = _tabulate_timeline(answer, list(reruns.values()))
     return annotated

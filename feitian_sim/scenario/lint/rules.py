@@ -4,15 +4,14 @@ A check yields problems, and reads only sections without errors. A warning flags
 unintended.
 """
 
-from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import chain
 
 from feitian_sim.faults.cluster_names import build_places
 from feitian_sim.faults.fault import Fault, When
 from feitian_sim.faults.kinds.rpc_failures import RpcFailure
 from feitian_sim.faults.targets import list_target_problems
 from feitian_sim.faults.traces.replay import check_trace
-from feitian_sim.faults.triggers import name_problem
 from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel.measures.metric import Metric, parse_metric_kind, without_kind
@@ -22,7 +21,6 @@ from feitian_sim.kernel.units import format_duration, format_rounded_size
 from feitian_sim.operations.rules import check_operation, count_left_after_drains, find_excess_removal
 from feitian_sim.pangu.lint.spread import compute_widest_group, resolve_spread_rule, wants_racks
 from feitian_sim.runtime.lint import KeyPath, LintRule, format_names
-from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD, explain_wrong_workload
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.expectations import parse_expectation
@@ -53,10 +51,9 @@ from feitian_sim.scenario.plugins.custom_items import check_generator_methods, c
 from feitian_sim.scenario.plugins.quorums import check_quorum_intersection, count_tolerated_members
 from feitian_sim.scenario.plugins.servers import list_plugin_messages, may_start_servers, names_plugin_role
 from feitian_sim.scenario.policy_choice import check_policies
-from feitian_sim.scenario.renamed import find_new_operation_name
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, assign_roles, find_fault_places, list_bare_machines
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads.history_config import HistoryLoad
+lazy from feitian_sim.scenario.lint import alarms, quota_groups, rollouts
+lazy from feitian_sim.scenario.lint.trigger_names import find_name_problem
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
 #: The keys that describe the parts and the kinds of machines.
@@ -134,10 +131,7 @@ def check_loads(partial_scenario: PartialScenario) -> Iterator[Problem]:
     if not partial_scenario.is_valid(*_MACHINES, ("pangu",), ("load",)):
         return
     scenario = partial_scenario.scenario
-    for position, (path, load) in enumerate(partial_scenario.list_items("load")):
-        if renamed := list(_find_renamed_operations(partial_scenario, path, load)):
-            yield from renamed
-            continue
+    for position, (path, _) in enumerate(partial_scenario.list_items("load")):
         for message in check_load(
             position,
             scenario.load,
@@ -147,13 +141,6 @@ def check_loads(partial_scenario: PartialScenario) -> Iterator[Problem]:
         ):
             about = next((key for key, start in _LOAD_KEYS if message.startswith(start)), None)
             yield partial_scenario.create_problem((*path, about) if about else path, message)
-
-
-def _find_renamed_operations(partial_scenario: PartialScenario, path: KeyPath, load: Any) -> Iterator[Problem]:
-    for index, step in enumerate(load.script or () if isinstance(load, HistoryLoad) else ()):
-        if new := find_new_operation_name(load.kind, step.op):
-            message = f"there is no operation {step.op!r}; it was renamed to {new!r}"
-            yield partial_scenario.create_problem((*path, "script", index, "op"), message)
 
 
 def check_fault_names(partial_scenario: PartialScenario) -> Iterator[Problem]:
@@ -235,15 +222,15 @@ def check_fault_targets(partial_scenario: PartialScenario) -> Iterator[Problem]:
 
 def check_fault_triggers(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that every fact or message that a fault names exists."""
-    own = [subsystem.name for subsystem in partial_scenario.scenario.subsystems if subsystem not in SUBSYSTEMS]
+    subsystems = partial_scenario.scenario.subsystems
     for path, fault in partial_scenario.list_items("faults"):
         if list_plugin_messages(fault) and may_start_servers(partial_scenario.scenario):
             # These messages are checked when the run is built.
             continue
         failing = When(message=fault.message) if isinstance(fault, RpcFailure) else None
-        if fault.when is not None and (message := name_problem(fault.when, own)):
+        if fault.when is not None and (message := find_name_problem(fault.when, subsystems)):
             yield partial_scenario.create_problem((*path, "when", fault.when.key), message)
-        elif failing is not None and (message := name_problem(failing, own)):
+        elif failing is not None and (message := find_name_problem(failing, subsystems)):
             yield partial_scenario.create_problem((*path, "message"), message)
 
 
@@ -551,11 +538,11 @@ def check_trace_files(partial_scenario: PartialScenario) -> Iterator[Problem]:
             yield partial_scenario.create_problem(key, message)
 
 
-def _create_section_check(section: str, reference: str) -> Check:
-    """Return a check that imports and applies the checks at ``reference`` if the scenario has ``section``."""
+def _create_section_check(section: str, import_rules: Callable[[], Sequence[Check]]) -> Check:
+    """Return a check that imports and applies rules only if the scenario has ``section``."""
 
     def check(partial_scenario: PartialScenario) -> Iterator[Problem]:
-        for rule in resolve_reference(reference) if getattr(partial_scenario.scenario, section) is not None else ():
+        for rule in import_rules() if getattr(partial_scenario.scenario, section) is not None else ():
             yield from rule(partial_scenario)
 
     return check
@@ -583,9 +570,9 @@ CHECKS: tuple[Check, ...] = (
     check_model_support,
     check_operations,
     check_membership_changes,
-    _create_section_check("fuxi", "feitian_sim.scenario.lint.quota_groups:ERRORS"),
-    _create_section_check("shennong", "feitian_sim.scenario.lint.alarms:ERRORS"),
-    _create_section_check("dayu", "feitian_sim.scenario.lint.rollouts:ERRORS"),
+    _create_section_check("fuxi", lambda: quota_groups.ERRORS),
+    _create_section_check("shennong", lambda: alarms.ERRORS),
+    _create_section_check("dayu", lambda: rollouts.ERRORS),
     check_is_possible,
     check_metric_names,
     check_expectations_measurable,
@@ -603,13 +590,13 @@ WARNINGS: tuple[Check, ...] = (
     check_ignored_columns,
     fill_has_a_dataset,
     check_shadowed_machine_keys,
-    _create_section_check("fuxi", "feitian_sim.scenario.lint.quota_groups:WARNINGS"),
+    _create_section_check("fuxi", lambda: quota_groups.WARNINGS),
     check_drawn_size_limits,
     check_requests_fit_files,
     check_warm_delays,
     check_reader_timing,
     check_initial_machine_count,
-    _create_section_check("dayu", "feitian_sim.scenario.lint.rollouts:WARNINGS"),
+    _create_section_check("dayu", lambda: rollouts.WARNINGS),
     check_ineffective_options,
     check_trace_files,
     check_run_time,
@@ -641,10 +628,10 @@ def list_warnings(partial_scenario: PartialScenario) -> Iterator[Problem]:
 
 
 def _apply(
-    partial_scenario: PartialScenario, general: Sequence[Check], references: Sequence[str | None]
+    partial_scenario: PartialScenario, general: Sequence[Check], declared: Sequence[Sequence[LintRule]]
 ) -> Iterator[Problem]:
-    declared: list[LintRule] = [rule for reference in references if reference for rule in resolve_reference(reference)]
-    for rule in (*general, *declared):
+    rules: Iterable[Callable[[PartialScenario], Iterable[Problem]]] = chain(general, *declared)
+    for rule in rules:
         yield from rule(partial_scenario)
 
 

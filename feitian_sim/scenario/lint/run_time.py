@@ -8,7 +8,6 @@ from feitian_sim.kernel.portable_math import sum_sequentially
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, format_key_path
-from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.amounts import count_own_points
 from feitian_sim.scenario.lint.batched_limits import describe_omissions, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import (
@@ -22,6 +21,8 @@ from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_load_code import LoadCode
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.request_count import count_requests
+lazy from feitian_sim.fuxi.batched.lint import list_omitted
+lazy from feitian_sim.fuxi.loads.run_time import estimate_job_s
 
 _SLOW_S = 600
 #: Orders of magnitude in the explicit model, in CPU seconds: to read from one chunk, to write one, to build a server.
@@ -86,7 +87,7 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
         return []
     if "pangu" in sections and describe_omissions(scenario.model_copy(update=faster)):
         return []
-    if "fuxi" in sections and any(resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
+    if "fuxi" in sections and any(list_omitted(partial_scenario)):
         return []
     return [f"{name}.model" for name, config in sections.items() if config.model != "batched"]
 
@@ -94,10 +95,9 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
 def _estimate_request_s(load: Any, partial_scenario: PartialScenario) -> float:
     scenario = partial_scenario.scenario
     pangu = scenario.pangu
-    if load.kind == "fuxi-jobs":
+    if load.kind == "fuxi-jobs" and scenario.fuxi is not None:
         programs = LoadCode([part for part in partial_scenario.policies if part.own.is_imported], Path())
-        estimate = resolve_reference("feitian_sim.fuxi.loads.run_time:estimate_job_s")
-        return float(estimate(load, scenario.fuxi, pangu, scenario.cluster.server_count, programs))
+        return estimate_job_s(load, scenario.fuxi, pangu, scenario.cluster.server_count, programs)
     if isinstance(load, WriteLoad) and pangu is not None:
         step_bytes = min(load.write_size or pangu.chunk_size, pangu.chunk_size)
         return max(1.0, load.file_size.compute_mean() / step_bytes) * _PER_WRITE_S

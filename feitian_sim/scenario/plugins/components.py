@@ -42,7 +42,7 @@ def find_component_classes(partial_scenario: PartialScenario) -> Iterator[Named]
     for name, value in partial_scenario.scenario.components.items():
         if name in kinds and _names_class(value):
             kind = kinds[name]
-            yield Named(("components", name), *split_reference(value), kind.class_path, kind.base.overridable)
+            yield Named(("components", name), *split_reference(value), kind.base, kind.base.overridable)
 
 
 def check_components(partial_scenario: PartialScenario) -> Iterator[Problem]:

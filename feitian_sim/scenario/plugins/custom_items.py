@@ -27,9 +27,7 @@ def find_item_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
     for section, (base, methods) in _CONTRACTS.items():
         for path, item in partial_scenario.list_items(section):
             if isinstance(item, LoadReference | FaultReference):
-                yield Named(
-                    path, item.kind, _dump_keys(item), f"{base.__module__}.{base.__name__}", methods, (*path, "kind")
-                )
+                yield Named(path, item.kind, _dump_keys(item), base, methods, (*path, "kind"))
 
 
 def instantiate(items: Iterable[Any], parts: Sequence[OwnPart]) -> list[Any]:

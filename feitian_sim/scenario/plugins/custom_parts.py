@@ -12,7 +12,6 @@ from feitian_sim.kernel.settings.types import WithOwnPolicy
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path, sort_problems
-from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
 from feitian_sim.scenario.plugins.loader import OwnClass, create_instance, is_reference, load_class, report_user_errors
@@ -54,14 +53,13 @@ def find_policy_classes(partial_scenario: PartialScenario) -> Iterator[Named]:
             reference = options.pop("kind", None) if isinstance(item, dict) else item
             if isinstance(reference, str) and is_reference(reference):
                 place = (*where, "kind") if isinstance(item, dict) else where
-                contract = f"{choice.extends.__module__}.{choice.extends.__name__}"
-                yield Named(where, reference, options, contract, choice.methods, place)
+                yield Named(where, reference, options, choice.extends, choice.methods, place)
     for where, section in _list_sections_with_policy(partial_scenario.scenario, ()):
         assert section.policy is not None, "only sections that name a policy are yielded"
         base, path = section.get_policy_base(), (*where, "policy")
         methods = tuple(name for name in vars(base) if not name.startswith("_"))
         place = (*path, "kind") if isinstance(section.policy, dict) else path
-        yield Named(path, *split_reference(section.policy), f"{base.__module__}.{base.__name__}", methods, place)
+        yield Named(path, *split_reference(section.policy), base, methods, place)
 
 
 def _list_children(value: Any) -> Iterable[tuple[Any, Any]]:
@@ -126,8 +124,7 @@ def find(
     for named_class in named:
         position = partial_scenario.source.locate_value(named_class.place or named_class.path)
         try:
-            module, _, name = named_class.contract.rpartition(".")
-            own = load_class(named_class.reference, base_dir, position, contract=resolve_reference(f"{module}:{name}"))
+            own = load_class(named_class.reference, base_dir, position, contract=named_class.contract)
             part = OwnPart(format_key_path(named_class.path), own, named_class.options, position)
             if own.is_imported:
                 _check_methods(part, named_class)
@@ -169,7 +166,8 @@ def _check_methods(part: OwnPart, named: Named) -> None:
     missing = [name for name in named.methods if name in undefined or not callable(getattr(made, name, None))]
     if missing:
         place, line = part.own.place
-        remedy = f"define {'it' if len(missing) == 1 else 'them'}" if undefined else f"extend {named.contract}"
+        base = f"{named.contract.__module__}.{named.contract.__name__}"
+        remedy = f"define {'it' if len(missing) == 1 else 'them'}" if undefined else f"extend {base}"
         message = f"{part.reference} ({place}:{line}) does not fit {part.key}: it has no {', '.join(missing)}; {remedy}"
         raise ScenarioProblems([Problem(part.position, message, part.key)])
 

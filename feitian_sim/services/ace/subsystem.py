@@ -7,6 +7,22 @@ from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import ComponentKind, LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.runtime.summary import SummaryRow, show_if_positive, show_time_without_success
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
+lazy from feitian_sim.services.ace import facts, messages
+lazy from feitian_sim.services.ace.config import AceConfig
+lazy from feitian_sim.services.ace.control.autoscaler import Autoscaler
+lazy from feitian_sim.services.ace.decisions import describe_decisions
+lazy from feitian_sim.services.ace.errors import SERVER_ERRORS
+lazy from feitian_sim.services.ace.invariants import create_invariants
+lazy from feitian_sim.services.ace.lint import ERRORS, WARNINGS
+lazy from feitian_sim.services.ace.load_limits import LOAD_LIMITS
+lazy from feitian_sim.services.ace.loads.config import WebLoad
+lazy from feitian_sim.services.ace.loads.invalid_requests import AceTenant
+lazy from feitian_sim.services.ace.loads.web import WebVisitors
+lazy from feitian_sim.services.ace.messages import list_error_codes
+lazy from feitian_sim.services.ace.metrics import METRICS, diagnose, list_periods
+lazy from feitian_sim.services.ace.page_steps import PageHandler
+lazy from feitian_sim.services.ace.router.pool import LoadBalancer
+lazy from feitian_sim.services.ace.wiring import build
 
 
 def _list_instance_keys(scenario: Any) -> Iterator[str]:
@@ -21,11 +37,11 @@ def _list_thread_keys(scenario: Any) -> Iterator[str]:
 
 ACE = Subsystem(
     name="ace",
-    config="feitian_sim.services.ace.config:AceConfig",
+    config=lambda: AceConfig,
     administered=True,
     description="The application engine: web applications that follow their load.",
-    lint="feitian_sim.services.ace.lint:ERRORS",
-    warnings="feitian_sim.services.ace.lint:WARNINGS",
+    lint=lambda: ERRORS,
+    warnings=lambda: WARNINGS,
     needs=("nuwa", "ecs"),
     runs_in=("ecs.host",),
     roles={
@@ -50,30 +66,23 @@ ACE = Subsystem(
             "application", "application threads", "ace.applications.threads", meter="slots", find_keys=_list_thread_keys
         ),
     ),
-    load_limits="feitian_sim.services.ace.load_limits:LOAD_LIMITS",
+    load_limits=lambda: LOAD_LIMITS,
     components=(
-        ComponentKind("autoscaler", "feitian_sim.services.ace.control.autoscaler:Autoscaler"),
-        ComponentKind("load_balancer", "feitian_sim.services.ace.router.pool:LoadBalancer"),
-        ComponentKind("page_handler", "feitian_sim.services.ace.page_steps:PageHandler"),
+        ComponentKind("autoscaler", lambda: Autoscaler),
+        ComponentKind("load_balancer", lambda: LoadBalancer),
+        ComponentKind("page_handler", lambda: PageHandler),
     ),
-    metrics="feitian_sim.services.ace.metrics:METRICS",
-    periods="feitian_sim.services.ace.metrics:list_periods",
-    diagnose="feitian_sim.services.ace.metrics:diagnose",
+    metrics=lambda: METRICS,
+    periods=lambda: list_periods,
+    diagnose=lambda: diagnose,
     load_metrics="ace.page_latency_s ace.goodput_per_s ace.errors_ratio",
-    loads=(
-        LoadKind(
-            "feitian_sim.services.ace.loads.config:WebLoad",
-            "feitian_sim.services.ace.loads.web:WebVisitors",
-            kind="web",
-            needs=("ace",),
-        ),
-    ),
-    invalid_requests="feitian_sim.services.ace.loads.invalid_requests:AceTenant",
+    loads=(LoadKind(lambda: WebLoad, lambda: WebVisitors, kind="web", needs=("ace",)),),
+    invalid_requests=lambda: AceTenant,
     drainable=(ROUTER_ROLE,),
-    error_codes="feitian_sim.services.ace.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.ace.messages:list_error_codes",
+    error_codes=lambda: SERVER_ERRORS,
+    error_codes_in=lambda: list_error_codes,
     health=lambda cell: cell.inspect_health(),
-    decisions="feitian_sim.services.ace.decisions:describe_decisions",
+    decisions=lambda: describe_decisions,
     title="ACE (web hosting)",
     summary=(
         SummaryRow("ace.leaderless_s.max", "Longest time without a leader"),
@@ -81,6 +90,8 @@ ACE = Subsystem(
         show_time_without_success("ace.longest_pause_s"),
         show_if_positive("ace.rolled_back_count", "Releases rolled back"),
     ),
-    build="feitian_sim.services.ace.wiring:build",
-    invariants="feitian_sim.services.ace.invariants:create_invariants",
+    build=lambda: build,
+    facts=lambda: (facts,),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
 )

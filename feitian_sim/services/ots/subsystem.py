@@ -6,6 +6,22 @@ from typing import Any
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
 from feitian_sim.runtime.summary import show_time_without_success
+lazy from feitian_sim.services.ots import facts, messages, storage_facts
+lazy from feitian_sim.services.ots.config import OtsConfig
+lazy from feitian_sim.services.ots.invariants import create_invariants
+lazy from feitian_sim.services.ots.lint import ERRORS, WARNINGS
+lazy from feitian_sim.services.ots.load_limits import LOAD_LIMITS
+lazy from feitian_sim.services.ots.loads import facts as load_facts
+lazy from feitian_sim.services.ots.loads.config import TableHistoryLoad, YcsbLoad
+lazy from feitian_sim.services.ots.loads.invalid_requests import OtsTenant
+lazy from feitian_sim.services.ots.loads.metrics import YCSB_METRICS, load_requests
+lazy from feitian_sim.services.ots.loads.table_history import TableHistory
+lazy from feitian_sim.services.ots.loads.ycsb import YcsbClients
+lazy from feitian_sim.services.ots.messages import ERROR_CODES, list_error_codes
+lazy from feitian_sim.services.ots.metrics import METRICS, list_periods
+lazy from feitian_sim.services.ots.partition.compaction_policies import POLICIES, CompactionPolicy
+lazy from feitian_sim.services.ots.storage_metrics import diagnose
+lazy from feitian_sim.services.ots.wiring import OtsCell
 
 
 def _list_worker_keys(scenario: Any) -> Iterator[str]:
@@ -21,48 +37,39 @@ def _list_worker_keys(scenario: Any) -> Iterator[str]:
 
 OTS = Subsystem(
     name="ots",
-    config="feitian_sim.services.ots.config:OtsConfig",
+    config=lambda: OtsConfig,
     description="The table service.",
-    lint="feitian_sim.services.ots.lint:ERRORS",
-    warnings="feitian_sim.services.ots.lint:WARNINGS",
+    lint=lambda: ERRORS,
+    warnings=lambda: WARNINGS,
     needs=("pangu", "fuxi"),
     runs_in=("fuxi.worker", "fuxi.jobmaster"),
     choices=(
         Choice(
             "ots.storage.compaction",
             "compaction policy",
-            "feitian_sim.services.ots.partition.compaction_policies:POLICIES",
-            "feitian_sim.services.ots.partition.compaction_policies:CompactionPolicy",
+            lambda: POLICIES,
+            lambda: CompactionPolicy,
             ("choose", "level_of"),
         ),
     ),
     resources=(ResourceType("ots_worker", "OTS threads", "ots.threads", find_keys=_list_worker_keys),),
-    load_limits="feitian_sim.services.ots.load_limits:LOAD_LIMITS",
-    metrics="feitian_sim.services.ots.metrics:METRICS",
-    diagnose="feitian_sim.services.ots.storage_metrics:diagnose",
+    load_limits=lambda: LOAD_LIMITS,
+    metrics=lambda: METRICS,
+    diagnose=lambda: diagnose,
     load_metrics="ots.latency_s ots.goodput_per_s",
     loads=(
-        LoadKind(
-            "feitian_sim.services.ots.loads.config:TableHistoryLoad",
-            "feitian_sim.services.ots.loads.table_history:TableHistory",
-            kind="table-history",
-            needs=("ots",),
-        ),
-        LoadKind(
-            "feitian_sim.services.ots.loads.config:YcsbLoad",
-            "feitian_sim.services.ots.loads.ycsb:YcsbClients",
-            kind="ycsb",
-            needs=("ots",),
-            metrics="feitian_sim.services.ots.loads.metrics:YCSB_METRICS",
-        ),
+        LoadKind(lambda: TableHistoryLoad, lambda: TableHistory, kind="table-history", needs=("ots",)),
+        LoadKind(lambda: YcsbLoad, lambda: YcsbClients, kind="ycsb", needs=("ots",), metrics=lambda: YCSB_METRICS),
     ),
-    invalid_requests="feitian_sim.services.ots.loads.invalid_requests:OtsTenant",
-    error_codes="feitian_sim.services.ots.messages:ERROR_CODES",
-    error_codes_in="feitian_sim.services.ots.messages:list_error_codes",
-    periods="feitian_sim.services.ots.metrics:list_periods",
-    requests="feitian_sim.services.ots.loads.metrics:load_requests",
+    invalid_requests=lambda: OtsTenant,
+    error_codes=lambda: ERROR_CODES,
+    error_codes_in=lambda: list_error_codes,
+    periods=lambda: list_periods,
+    requests=lambda: load_requests,
     title="OTS (table store)",
     summary=(show_time_without_success("ots.longest_pause_s"),),
-    build="feitian_sim.services.ots.wiring:OtsCell",
-    invariants="feitian_sim.services.ots.invariants:create_invariants",
+    build=lambda: OtsCell,
+    facts=lambda: (facts, storage_facts, load_facts),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
 )

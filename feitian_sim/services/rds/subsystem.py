@@ -7,6 +7,24 @@ from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
 from feitian_sim.runtime.summary import SummaryRow, show_after_faults, show_if_positive, show_loss
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
+lazy from feitian_sim.services.rds import facts, messages
+lazy from feitian_sim.services.rds.catch_up import describe_decisions
+lazy from feitian_sim.services.rds.config import RdsConfig
+lazy from feitian_sim.services.rds.errors import SERVER_ERRORS
+lazy from feitian_sim.services.rds.health import inspect
+lazy from feitian_sim.services.rds.invariants import create_invariants
+lazy from feitian_sim.services.rds.lint import ERRORS, WARNINGS
+lazy from feitian_sim.services.rds.load_limits import LOAD_LIMITS
+lazy from feitian_sim.services.rds.loads.appends import AppendClients
+lazy from feitian_sim.services.rds.loads.bank import BankClients
+lazy from feitian_sim.services.rds.loads.config import RdsAppendLoad, RdsBankLoad, RdsOltpLoad, RdsRowsLoad
+lazy from feitian_sim.services.rds.loads.invalid_requests import RdsTenant
+lazy from feitian_sim.services.rds.loads.oltp import OltpClients
+lazy from feitian_sim.services.rds.loads.rows import RowClients
+lazy from feitian_sim.services.rds.messages import list_error_codes
+lazy from feitian_sim.services.rds.metrics import METRICS, diagnose
+lazy from feitian_sim.services.rds.outages import list_periods
+lazy from feitian_sim.services.rds.wiring import build
 
 
 def _list_core_keys(scenario: Any) -> Iterator[str]:
@@ -16,11 +34,11 @@ def _list_core_keys(scenario: Any) -> Iterator[str]:
 
 RDS = Subsystem(
     name="rds",
-    config="feitian_sim.services.rds.config:RdsConfig",
+    config=lambda: RdsConfig,
     administered=True,
     description="Relational databases.",
-    lint="feitian_sim.services.rds.lint:ERRORS",
-    warnings="feitian_sim.services.rds.lint:WARNINGS",
+    lint=lambda: ERRORS,
+    warnings=lambda: WARNINGS,
     needs=("nuwa", "ecs"),
     runs_in=("ecs.host",),
     roles={AGENT_ROLE: every_server},
@@ -41,43 +59,23 @@ RDS = Subsystem(
         ResourceType("rds_vcpu", "RDS vCPUs", "rds.databases.cores", find_keys=_list_core_keys),
         ResourceType("rds_member", "RDS threads", "rds.databases.admission.threads", meter="slots"),
     ),
-    load_limits="feitian_sim.services.rds.load_limits:LOAD_LIMITS",
-    metrics="feitian_sim.services.rds.metrics:METRICS",
-    diagnose="feitian_sim.services.rds.metrics:diagnose",
+    load_limits=lambda: LOAD_LIMITS,
+    metrics=lambda: METRICS,
+    diagnose=lambda: diagnose,
     load_metrics="rds.transaction_latency_s rds.goodput_per_s",
     loads=(
-        LoadKind(
-            "feitian_sim.services.rds.loads.config:RdsOltpLoad",
-            "feitian_sim.services.rds.loads.oltp:OltpClients",
-            kind="rds-oltp",
-            needs=("rds",),
-        ),
-        LoadKind(
-            "feitian_sim.services.rds.loads.config:RdsBankLoad",
-            "feitian_sim.services.rds.loads.bank:BankClients",
-            kind="rds-bank",
-            needs=("rds",),
-        ),
-        LoadKind(
-            "feitian_sim.services.rds.loads.config:RdsAppendLoad",
-            "feitian_sim.services.rds.loads.appends:AppendClients",
-            kind="rds-append",
-            needs=("rds",),
-        ),
-        LoadKind(
-            "feitian_sim.services.rds.loads.config:RdsRowsLoad",
-            "feitian_sim.services.rds.loads.rows:RowClients",
-            kind="rds-rows",
-            needs=("rds",),
-        ),
+        LoadKind(lambda: RdsOltpLoad, lambda: OltpClients, kind="rds-oltp", needs=("rds",)),
+        LoadKind(lambda: RdsBankLoad, lambda: BankClients, kind="rds-bank", needs=("rds",)),
+        LoadKind(lambda: RdsAppendLoad, lambda: AppendClients, kind="rds-append", needs=("rds",)),
+        LoadKind(lambda: RdsRowsLoad, lambda: RowClients, kind="rds-rows", needs=("rds",)),
     ),
-    invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
+    invalid_requests=lambda: RdsTenant,
     drainable=(AGENT_ROLE,),
-    error_codes="feitian_sim.services.rds.errors:SERVER_ERRORS",
-    error_codes_in="feitian_sim.services.rds.messages:list_error_codes",
-    health="feitian_sim.services.rds.health:inspect",
-    decisions="feitian_sim.services.rds.catch_up:describe_decisions",
-    periods="feitian_sim.services.rds.outages:list_periods",
+    error_codes=lambda: SERVER_ERRORS,
+    error_codes_in=lambda: list_error_codes,
+    health=lambda: inspect,
+    decisions=lambda: describe_decisions,
+    periods=lambda: list_periods,
     title="RDS (databases)",
     summary=(
         SummaryRow("rds.outage_s.max", "Longest database outage"),
@@ -86,6 +84,8 @@ RDS = Subsystem(
         show_if_positive("rds.unreplicated_commits_count", "Commits without a second copy"),
         show_loss("rds.lost_transactions_count", "Committed transactions lost"),
     ),
-    build="feitian_sim.services.rds.wiring:build",
-    invariants="feitian_sim.services.rds.invariants:create_invariants",
+    build=lambda: build,
+    facts=lambda: (facts,),
+    messages=lambda: (messages,),
+    invariants=lambda: create_invariants,
 )

@@ -6,9 +6,7 @@ from feitian_sim.fuxi.job.program import is_reference
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
-
-#: The base class of a user's own class, with the methods that it must have.
-HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
+lazy from feitian_sim.services.ecs.placement import HostPolicy
 
 
 def list_packing_classes(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
@@ -16,4 +14,4 @@ def list_packing_classes(path: KeyPath, load: PackingLoad, *_: object) -> Iterat
     reference, options = split_reference(load.policy)
     if is_reference(reference):
         top = (*path, "policy")
-        yield Named(top, reference, options, *HOST_POLICY, (*top, "kind") if options else top)
+        yield Named(top, reference, options, HostPolicy, ("choose",), (*top, "kind") if options else top)
