@@ -69,6 +69,7 @@ Overview </docs/index>
 /docs/explanation/index
 /docs/validation
 /docs/reference/index
+/docs/upgrade
 /results/reference/README
 /docs/development/index
 /*
@@ -78,7 +79,6 @@ Overview </docs/index>
 ```{toctree}
 :hidden:
 
-/docs/releases/upgrade-to-0.6
 /docs/releases/archive
 ```
 """,

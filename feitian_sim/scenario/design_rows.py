@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from feitian_sim.kernel.measures.metric import Direction
 from feitian_sim.kernel.number_format import DOLLARS, MONTHS, PROBABILITY
 from feitian_sim.runtime.lint import format_suggestion
-from feitian_sim.scenario.renamed import describe_renamed_metric
 
 PREFIX = "design."
 #: The levels of failure domains, the smallest first.
@@ -298,8 +297,7 @@ def find_row(name: str) -> DesignRow:
     """Return the row with this name. Raises ValueError with a message that suggests a fix."""
     plain_name, loss = split_row_name(name)
     if plain_name not in DESIGN_ROWS:
-        unknown = f"there is no metric {name!r}{format_suggestion(plain_name, tuple(DESIGN_ROWS))}"
-        raise ValueError(describe_renamed_metric(plain_name) or unknown)
+        raise ValueError(f"there is no metric {name!r}{format_suggestion(plain_name, tuple(DESIGN_ROWS))}")
     row = DESIGN_ROWS[plain_name]
     if plain_name not in NAMED_ROWS:
         if loss:

@@ -18,7 +18,6 @@ from feitian_sim.kernel.measures.metric import get_upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import MetricTable
-from feitian_sim.scenario.renamed import describe_renamed_metric
 
 OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
     "==": operator.eq,
@@ -96,8 +95,7 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
         return Expectation(text, name, match["op"], limit, unit)
     if name.startswith("durability."):
         raise ValueError(
-            describe_renamed_metric(name)
-            or f"{name} cannot be an expectation: require nines with `feitian durability FILE --target NINES`, or use a "
+            f"{name} cannot be an expectation: require nines with `feitian durability FILE --target NINES`, or use a "
             "row of `feitian assess`, such as design.yearly_loss_ratio"
         )
     metric, statistic = metrics.split(match["metric"])

@@ -17,7 +17,6 @@ from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import find_nearest, format_names, format_suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, list_resource_types
 from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
-from feitian_sim.scenario.renamed import describe_renamed_metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -68,7 +67,7 @@ class MetricTable:
         head, _, tail = name.rpartition(".")
         metric = self.find(head)
         if metric is None:
-            raise ValueError(describe_renamed_metric(name) or self._describe_unknown(name))
+            raise ValueError(self._describe_unknown(name))
         allowed = metric.statistic_names or tuple(STATISTICS)
         if tail not in allowed:
             raise ValueError(f"{head} has no statistic {tail!r}{format_suggestion(tail, allowed)}")

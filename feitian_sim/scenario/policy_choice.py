@@ -11,7 +11,6 @@ from feitian_sim.runtime.lint import KeyPath, format_suggestion
 from feitian_sim.runtime.subsystem import Choice
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.loader import is_reference, list_fields
-from feitian_sim.scenario.renamed import POLICY_OPTIONS
 
 
 def split_kind_and_options(value: str | dict[str, Any]) -> tuple[Any, dict[str, Any]]:
@@ -50,9 +49,7 @@ def _check_choice(
     names = list_fields(policy)
     for name in options:
         if name not in names:
-            new = POLICY_OPTIONS.get(f"{kind}.{name}")
-            hint = f"; it was renamed to {new!r}" if new else format_suggestion(name, names)
-            message = f"the {choice.what} {kind} has no option {name!r}{hint}"
+            message = f"the {choice.what} {kind} has no option {name!r}{format_suggestion(name, names)}"
             yield partial_scenario.create_problem((*path, name), message, at_key=True)
     try:
         TypeAdapter(policy).validate_python({name: options[name] for name in options if name in names})

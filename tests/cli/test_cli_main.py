@@ -87,23 +87,6 @@ def test_debug_shows_the_traceback(capsys: pytest.CaptureFixture[str]) -> None:
     assert "Traceback" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize(("old", "new"), [("plot", "feitian report --figures-only"), ("version", "feitian --version")])
-def test_a_removed_command_names_its_replacement(old: str, new: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke([old]) == ExitCode.REJECTED
-    assert new in capsys.readouterr().err
-
-
-@pytest.mark.parametrize(
-    ("options", "new"),
-    [([], "feitian assess"), (["--find", "a=1..2"], "feitian sweep"), (["--find=a=1..2"], "feitian sweep")],
-)
-def test_each_form_of_plan_names_its_replacement(
-    options: list[str], new: str, capsys: pytest.CaptureFixture[str]
-) -> None:
-    assert invoke(["plan", "cluster.yaml", *options]) == ExitCode.REJECTED
-    assert new in capsys.readouterr().err
-
-
 def test_an_unknown_command_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["rum"]) == ExitCode.REJECTED
     assert "did you mean 'run'?" in capsys.readouterr().err

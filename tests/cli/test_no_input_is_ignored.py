@@ -120,19 +120,9 @@ def test_an_option_that_an_assessment_cannot_follow_is_an_error(case, capsys, op
     assert message in read_errors(capsys)
 
 
-@pytest.mark.parametrize(
-    "command",
-    [
-        "place FILE",
-        "compare FILE --incidents",
-        "compare --incidents FILE",
-        "compare FILE --incidents=disk --runs 2",
-        "compare FILE --objective design.usable_bytes",
-        "compare FILE --metric design.usable_bytes",
-    ],
-)
-def test_a_command_that_assess_has_replaced_names_it(case, capsys, command):
-    assert invoke(command.replace("FILE", case).split()) == ExitCode.REJECTED
+@pytest.mark.parametrize("option", ["--objective", "--metric"])
+def test_compare_names_assess_for_a_row_of_a_design(case, capsys, option):
+    assert invoke(["compare", case, option, "design.usable_bytes"]) == ExitCode.REJECTED
     assert "use `feitian assess" in capsys.readouterr().err.splitlines()[-1]
 
 

@@ -9,11 +9,11 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.faults.swarm.fault_sampler import Aim, FaultTargets, Line
 from feitian_sim.kernel import Duration, ScenarioError
 from feitian_sim.kernel.components import PLUGIN
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.runtime.subsystem import every_server
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.load_kinds import find_load_kind, load_kinds
 from feitian_sim.scenario.plugins.servers import is_plugin_name, may_start_servers
-from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import assign_roles
 
 #: A duration is a timeout if its key has one of these words, as in ``attempt_timeout`` or ``collect_after``.
@@ -35,7 +35,7 @@ def focus(scenario: Scenario) -> tuple[str, ...]:
         for name in check.focus:
             if name not in running:
                 raise ScenarioError(
-                    f"check.focus: no system {name!r} runs in this scenario{rename_or_suggestion(name, running)}"
+                    f"check.focus: no system {name!r} runs in this scenario{format_suggestion(name, running)}"
                 )
         return tuple(dict.fromkeys(check.focus))
     kinds = load_kinds(scenario.subsystems)

@@ -50,6 +50,7 @@ from feitian_sim.hardware.location import select_client_machines
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, derive_stream_key
 from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import format_suggestion
 from feitian_sim.runtime.subsystem import every_server, sort_by_dependencies
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.check_section import limit_disk_losses
@@ -58,7 +59,6 @@ from feitian_sim.scenario.load import merge_settings
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.plugins.quorums import build_custom_logs
 from feitian_sim.scenario.plugins.servers import list_plugin_roles, may_start_servers
-from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, assign_roles, find_fault_places, log_sizes
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
@@ -130,7 +130,7 @@ class TrialGenerator:
         self.evaluated = 0
         self.profile = profile or check.profile
         if self.profile not in PROFILES:
-            raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
+            raise ScenarioError(f"there is no profile {self.profile!r}{format_suggestion(self.profile, PROFILES)}")
         self._plugin_roles = _find_plugin_roles(loaded)
         hosted = {**assign_roles(loaded.scenario), **self._plugin_roles}
         groups = tuple(role for role in _list_elected_roles(loaded.scenario) if role in hosted)

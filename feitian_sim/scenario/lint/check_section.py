@@ -14,7 +14,6 @@ from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.quorums import count_tolerated_members
-from feitian_sim.scenario.renamed import find_new_name
 from feitian_sim.scenario.roles import log_sizes
 
 
@@ -131,6 +130,4 @@ def _describe_quorum_loss(budget: BudgetConfig, role: str, members: int) -> str:
 def _describe_unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
     near = get_close_matches(found, names, n=1)
     hint = f", did you mean {near[0]}?" if near else ""
-    if what == "profile" and (new := find_new_name(found, names)):
-        hint = f"; it was renamed to {new!r}"
     return f"there is no {what} {found!r}{hint} ({see or ', '.join(names) or 'there is none'})"

@@ -17,7 +17,6 @@ from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import find_nearest, format_key_path, format_names
 from feitian_sim.scenario.metrics import build_metric_table
 from feitian_sim.scenario.model import build_platform_model
-from feitian_sim.scenario.renamed import REMOVED, describe_renamed_metric, find_new_name
 from feitian_sim.scenario.source.overrides import parse_key_path
 from feitian_sim.scenario.source.schema_walk import (
     Branch,
@@ -65,8 +64,6 @@ def explain(key: str) -> Explanation:
         with suppress(ValueError):
             metric, statistic = metrics.split(key)
     if metric is None:
-        if message := describe_renamed_metric(key):
-            raise ScenarioError(message)
         return _explain_key(key)
     which = f"{statistic} of " if statistic else ""
     inside = tuple((name, "") for name in metric.list_value_names()) if metric.statistics and not statistic else ()
@@ -171,12 +168,8 @@ def explain_options(model: type[BaseModel]) -> list[Explanation]:
 def _describe_unknown_key(parent: str, part: str, found: list[Branch]) -> str:
     names = [name for name, _ in _list_names_below(found)]
     before = f"{parent}." if parent else ""
-    if remedy := REMOVED.get(before + part):
-        return f"{before}{part} was removed: {remedy}"
     # ``load.file_size`` is a key too, of whatever kind of load.
     below = [name for branch in _unwrap_lists(found) if branch.model for name in index_fields(branch.model)]
-    if new := find_new_name(part, [*names, *below], parent):
-        return f"{before}{part} was renamed to {before}{new}"
     metrics = [name.removeprefix(before) for name in build_metric_table().list_ids() if name.startswith(before)]
     near = find_nearest(part, [*names, *below, *metrics])
     hint = f"; did you mean {before + near!r}?" if near else ""

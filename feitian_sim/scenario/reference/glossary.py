@@ -9,15 +9,13 @@ from annotationlib import Format, get_annotations
 from collections.abc import Mapping
 from dataclasses import fields, replace
 from functools import cache
-from importlib import import_module
-from pathlib import Path
 from typing import get_type_hints
 
 from pydantic import BaseModel
 
-from feitian_sim.faults.triggers import list_declared_records
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import find_nearest
+from feitian_sim.scenario.declarations import collect_facts, find_message, list_message_names
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.invariants import list_ids_and_names, list_invariants
 from feitian_sim.scenario.metrics import build_metric_table
@@ -33,13 +31,6 @@ from feitian_sim.scenario.reference.preset_list import list_presets
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
 from feitian_sim.shennong.metric_catalogue import METRICS, get_subject_type
 
-#: Modules with facts that are neither named ``*facts`` nor in a package ``facts``.
-_OTHER_MODULES = (
-    "kernel.measures.plugin_metrics",
-    "kernel.measures.shortfall",
-    "kernel.simulation",
-    "kernel.measures.unfinished",
-)
 #: The ids of policies by the key at which they are named.
 CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {
     choice.key: choice.table for subsystem in SUBSYSTEMS for choice in subsystem.choices if choice.table
@@ -83,16 +74,7 @@ _UNITS = {"_bytes": "bytes", "_bps": "bit/s", "_ratio": "ratio"}
 @cache
 def collect_fact_kinds() -> Mapping[str, type[Fact]]:
     """Every kind of fact by its name, in order."""
-    root = Path(__file__).parents[2]
-    paths = [*root.rglob("*facts.py"), *root.rglob("facts/[!_]*.py")]
-    files = (path.relative_to(root).with_suffix("") for path in paths)
-    kinds = {
-        item.kind: item
-        for name in (*_OTHER_MODULES, *(".".join(file.parts) for file in files))
-        for item in vars(import_module(f"feitian_sim.{name}")).values()
-        if isinstance(item, type) and issubclass(item, Fact) and item is not Fact
-    }
-    return dict(sorted(kinds.items()))
+    return collect_facts()
 
 
 def list_meanings(name: str) -> tuple[Explanation, ...]:
@@ -148,8 +130,8 @@ def list_meanings(name: str) -> tuple[Explanation, ...]:
         for section in _LISTS
         if head in list_scenario_keys(section) and _is_key(section, name)
     ]
-    if not explanations and (module := list_declared_records(head).get(name)):
-        explanations.append(_explain_record(name, module))
+    if not explanations and name != name.lower() and (message := find_message(name)):
+        explanations.append(_explain_message(name, message))
     if rejection is not None and not explanations:
         raise ScenarioError(_with_nearest(name, str(rejection))) from None
     return tuple(explanations)
@@ -176,12 +158,11 @@ def _is_key(section: str, name: str) -> bool:
 
 
 def _with_nearest(name: str, rejection: str) -> str:
-    if " was removed: " in rejection or " was renamed to " in rejection:
-        return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [
         id_ for section in _LISTS for id_ in list_scenario_keys(section)
     ]
-    ids += list_declared_records(name.partition(".")[0]) if name != name.lower() else ()
+    if name != name.lower():
+        ids += [message for message in list_message_names() if message.partition(".")[0] == name.partition(".")[0]]
     near = find_nearest(
         name,
         [
@@ -201,14 +182,12 @@ def _with_nearest(name: str, rejection: str) -> str:
     return f"there is no {name!r}; did you mean {near!r}?" if near else rejection
 
 
-def _explain_record(name: str, module: str) -> Explanation:
+def _explain_message(name: str, what: type) -> Explanation:
     """Explain a message: its meaning and its fields."""
-    what = getattr(import_module(module), name.partition(".")[2])
-    kind = "a message or a part of one" if module.endswith("messages") else "a record"
     usage = f"a fault can wait for one that is sent as a request or one-way message: when: {{message: {name}}}"
     written = {key: text for base in what.__mro__ for key, text in get_annotations(base, format=Format.STRING).items()}
     inside = tuple((field.name, written[field.name]) for field in fields(what))
-    return Explanation(name, f"{kind}; {usage}", "", "", "", format_text(what.__doc__), inside)
+    return Explanation(name, f"a message or a part of one; {usage}", "", "", "", format_text(what.__doc__), inside)
 
 
 def _explain_facts(what: type[Fact]) -> Explanation:

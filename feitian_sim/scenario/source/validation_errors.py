@@ -14,8 +14,7 @@ from pydantic_core import ErrorDetails
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.value_errors import describe, format_value_error
-from feitian_sim.runtime.lint import KeyPath, find_nearest, format_key_path, format_names
-from feitian_sim.scenario.renamed import find_new_name, rename_or_suggestion
+from feitian_sim.runtime.lint import KeyPath, find_nearest, format_key_path, format_names, format_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, index_fields, list_branches, locate, rebuild_annotation
 from feitian_sim.scenario.source.yaml_nodes import Source
 
@@ -61,14 +60,10 @@ def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place
     return error["type"] == "missing" and any(
         other["type"] == "extra_forbidden"
         and where.path[:-1] == place.path
-        and _guess_intended_key(str(where.path[-1]), _list_keys(where.parents)) == place.rest[-1]
+        and find_nearest(str(where.path[-1]), _list_keys(where.parents)) == place.rest[-1]
         for where, other in placed
         if place.rest
     )
-
-
-def _guess_intended_key(key: str, names: Sequence[str]) -> str | None:
-    return find_new_name(key, names) or find_nearest(key, names)
 
 
 def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
@@ -119,8 +114,8 @@ def _describe_unknown_key(place: Place) -> str:
     if any(branch.tag == key for branch in place.parents):
         # `feitian explain` lists the keys of each kind under its name.
         return f"unknown key {key!r} in {parent}; it is a kind: write `kind: {key}`, and its keys beside that"
-    near = rename_or_suggestion(key, names, parent)
-    if not _guess_intended_key(key, names) and (home := _find_accepting_section(key, place.parents)):
+    near = format_suggestion(key, names)
+    if not find_nearest(key, names) and (home := _find_accepting_section(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"
     return f"unknown key {key!r}{f' in {parent}' if parent else ''}{near}"
 
@@ -156,7 +151,7 @@ def _list_kinds(place: Place) -> list[str]:
 
 
 def _describe_unknown_kind(name: str, place: Place, found: str) -> str:
-    return f"{name}: there is no kind {found!r}{rename_or_suggestion(found, _list_kinds(place))}"
+    return f"{name}: there is no kind {found!r}{format_suggestion(found, _list_kinds(place))}"
 
 
 def _describe_missing_kind(name: str, place: Place, found: Any) -> str:
@@ -174,7 +169,7 @@ def _describe_invalid_value(place: Place, error: ErrorDetails, written: str) -> 
     if kind in {"literal_error", "enum"}:
         # The place of a mapping's key has the type of its value, so the allowed keys come from the error.
         allowed = _list_literals(place) or re.findall(r"'([^']*)'", str(error.get("ctx", {}).get("expected", "")))
-        hint = rename_or_suggestion(str(error["input"]), allowed)
+        hint = format_suggestion(str(error["input"]), allowed)
         keys = f"; or a mapping with {format_names(names)}" if (names := _list_keys(place.allowed)) else ""
         return f"{describe(error['input'])} is not allowed here{hint}{keys}"
     if kind.startswith("date_"):

@@ -174,11 +174,7 @@ def test_only_a_quick_assessment_takes_a_code_that_the_batched_model_cannot_run(
         feitian_sim.assess(path, output=tmp_path)
 
 
-def test_python_names_the_replacement_of_place_and_of_incidents(tmp_path: Path) -> None:
-    with pytest.raises(AttributeError, match=r"use feitian_sim\.assess"):
-        feitian_sim.place(_write(tmp_path))
-    with pytest.raises(ScenarioError, match=r"use feitian_sim\.assess"):
-        feitian_sim.compare(_write(tmp_path), incidents=True)
+def test_incidents_must_be_names(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match="incidents: a name or a list"):
         feitian_sim.assess(_write(tmp_path), incidents=True)
 

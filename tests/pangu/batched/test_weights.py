@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.simulated_share import describe_sampling
-from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.copies import moves
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
@@ -125,8 +125,3 @@ def test_a_run_says_that_it_is_weighted_and_warns_near_a_loss(machines: int, war
     result = run({}, {"kind": "machine-loss", "at": "1m", "target": {**ALL, "mode": "fixed", "value": machines}})
     assert "stands for 50 of the same size" in describe_sampling([result.metrics])[0]
     assert ("a small loss can be missed" in " ".join(map(str, result.warnings))) == warns
-
-
-def test_the_key_of_enlarged_chunks_is_explained():
-    with pytest.raises(ScenarioError, match=r"real_chunk_size.*it was removed.*pangu.max_pieces"):
-        loaded({}, durability={"real_chunk_size": "64MiB"})
