@@ -350,7 +350,7 @@ class PanguCell:
         requested = self._config.survey
         if requested is None:
             return
-        layout = Layout(view, placed, self._dataset.lengths, self._config.code, self._config.allocation_unit)
+        layout = Layout.of_chunks(view, self._config.scheme, placed, self._dataset.lengths, self._config.allocation_unit)
         found = survey(self._sim, layout, self._stripe_policy, self._datacenter.config, self._config, requested)
         for surveyed in found.list_facts():
             self._sim.facts.emit(surveyed)

@@ -9,6 +9,7 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.planning.risk.diagnosis import diagnose
 from feitian_sim.experiments.planning.risk.estimator import LossEstimator
 from feitian_sim.experiments.planning.risk.figures import METRICS
 from feitian_sim.experiments.validation.validate import validate
@@ -178,7 +179,7 @@ def test_a_machine_that_never_returns_loses_its_data(answer):
 @pytest.mark.slow
 def test_notes_mention_a_small_dataset_and_no_rack_to_spare(cell: Path):
     small, large, tight = (
-        " ".join(map(str, LossEstimator(load(cell, [*settings, "durability.repair.time=1h"])).diagnose(None)))
+        " ".join(map(str, diagnose(LossEstimator(load(cell, [*settings, "durability.repair.time=1h"])), None)))
         for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3", "cluster.machines_per_rack=1"])
     )
     assert "the disks are less than 25 % full" in small

@@ -13,8 +13,8 @@ from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.risk.risks import estimate_yearly_risks
 from feitian_sim.experiments.studies.status import read_status
 from feitian_sim.pangu.redundancy import Replication
-from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.scenario import load
+from tests.support.piece_layouts import create_layout
 from tests.support.studies import durability
 
 CELL = """\
@@ -82,5 +82,5 @@ def test_weighted_rows_have_the_chance_of_loss_of_single_chunks(cell: Path):
 
 def test_groups_on_the_same_disks_share_a_row():
     disks = np.array([[0, 1], [2, 1], [0, 1], [0, 1], [0, 1]], dtype=np.int16)
-    rows, counts = PieceTable(Replication(2), disks, np.ones(5, dtype=np.int64), 3).distinct
-    assert (rows.disks.tolist(), counts.tolist()) == ([[0, 1], [2, 1]], [4, 1])
+    rows, counts = create_layout(Replication(2), disks, 3).merged
+    assert (rows.rows.tolist(), counts.tolist()) == ([[0, 1], [2, 1]], [4, 1])

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
+from feitian_sim.experiments.planning.capacity.prices import price_usd
 from feitian_sim.experiments.planning.capacity.room import measure_room
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.setup import describe_setup
-from feitian_sim.pangu.risk.measures import price_usd
 from feitian_sim.scenario import Loaded, ScenarioProblems, build, load, load_text
 
 TB = 10**12

@@ -1,18 +1,29 @@
-"""Durability: estimates how often and how much data is lost, even if losses are too rare to simulate directly.
+"""The risk engine: how likely a layout is to lose data, and how much, even if losses are too rare to simulate.
 
-Three methods estimate the same :class:`.estimates.Losses`:
+``feitian assess``, ``feitian durability`` and the metrics of a run all call it. A *group* is the replicas of a chunk or
+the fragments of a stripe. An *incident* is a failure that destroys any data. Times are seconds. The package has no
+clock, and uses only the random streams passed to it.
 
-- *Plain simulation* counts the losses of simulated years. It works where losses are likely.
-- *Counting* (:mod:`.counting`) multiplies the rate of incidents by the probability of a loss, which is counted over the
-  placement table (:mod:`.table`).
-- *Balanced failure biasing* (:mod:`.cycles`) follows single groups from their first failure until they are fully
-  repaired, with further failures made likely, and weighs each cycle by its likelihood ratio.
+All estimates share these parts:
 
-The last two take the faults of the scenario as :mod:`.sources`, and repair times as :mod:`.waits`, which are measured in
-the simulation. :mod:`.blocked` adds the losses while repairs have no target and wait for a replacement. :mod:`.incidents`
-counts how many groups are lost together. :mod:`.verdict` checks the methods against each other and against closed forms,
-and rejects unreliable results.
+- :mod:`.layout`: the server or disk of every piece, and what a set of failed devices destroys.
+- :mod:`.sampler`: draws simultaneous failures that lose data, and estimates their probability.
+- :mod:`.unseen`: extrapolates from weighted rows to the whole dataset.
+- :mod:`.estimates`: values with confidence intervals.
 
-A *group* is the replicas of a chunk or the fragments of a stripe. An *incident* is a failure that destroys any data.
-Times are seconds. The package is pure: it has no clock and uses only the random streams passed to it.
+*Failures at one time, before any repair.* :mod:`.survey` gathers these measures, and :mod:`.metrics` reads them in a run.
+
+- :mod:`.bursts`: random servers fail, a given number or after a power outage. :mod:`.cuts` counts the fatal sets.
+- :mod:`.domain_losses`: whole racks or other domains fail, counted exactly.
+- :mod:`.levels`: the failures that leave data readable and writable, by :mod:`.hierarchy` and :mod:`.peering`.
+- :mod:`.measures`: the balance of a layout, and the data that a change of the cluster moves.
+
+*Failures and repairs over a horizon.* The faults of a scenario are :mod:`.sources`, and repair times are :mod:`.waits`,
+which probes measure in the simulation (:mod:`.probe_rows`). The settings are in :mod:`.config`.
+
+- :mod:`.counting` multiplies the rate of failures by the probability of a loss, which is counted over the layout.
+- :mod:`.cycles` is balanced failure biasing. It follows single groups, with further failures made likely.
+- :mod:`.incidents` counts for both how many groups are lost together.
+- :mod:`.blocked` and :mod:`.displaced` add the losses while repairs have no target, or cannot keep the pieces apart.
+- :mod:`.verdict` rejects the results that the other methods, plain simulation or :mod:`.markov` contradict.
 """

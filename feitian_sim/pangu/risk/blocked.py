@@ -24,13 +24,12 @@ from feitian_sim.pangu.placement.mixing import hash_rows
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.redundancy.reed_solomon import puncture
 from feitian_sim.pangu.risk.estimates import Degenerate, Floats, Losses
+from feitian_sim.pangu.risk.layout import Ints, Layout
 from feitian_sim.pangu.risk.sources import BINS, TAILED, Source, compute_midpoints
-from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.pangu.risk.waits import Waits
 
-Ints = npt.NDArray[np.int64]
 #: A method: the losses of a table within the whole horizon.
-Estimator = Callable[[PieceTable, Sequence[Source], Waits, Stream], Losses]
+Estimator = Callable[[Layout, Sequence[Source], Waits, Stream], Losses]
 
 #: Times at which the deficit is evaluated, and parts into which the distribution of a server's absence is cut.
 _TIMES, _PARTS = 128, 64
@@ -48,17 +47,17 @@ MODEL_ERROR = 0.2
 class Spares:
     """Computes how many servers a cluster can lose and still store every replica or fragment.
 
-    ``server_of`` and ``disk_bytes`` are indexed by disk. The bytes are those up to which a disk takes copies; 0 if it is
-    not in service.
+    ``disk_bytes``: the bytes up to which each disk takes copies; 0 if it is not in service.
     """
 
-    def __init__(self, table: PieceTable, server_of: Ints, disk_bytes: Ints) -> None:
+    def __init__(self, layout: Layout, disk_bytes: Ints) -> None:
+        server_of = layout.server_of
         self.server_of, self.disk_bytes = server_of, disk_bytes
         capacity = np.bincount(server_of, weights=disk_bytes)
         #: The servers in service, and the disks of every server.
         self.servers, self.disks = np.flatnonzero(capacity), np.bincount(server_of)
-        width, column_bytes = table.scheme.width, table.mean_length * table.groups
-        each = table.count_max_per_domain(server_of)
+        width, column_bytes = layout.scheme.width, layout.mean_piece_bytes * layout.groups
+        each = layout.count_max_per_domain(server_of)
         #: Whether a server holds several pieces of some group. The losses at a deficit then have no closed form.
         self.is_shared = each > 1
         needed = width * column_bytes / float(np.minimum(capacity[self.servers], each * column_bytes).mean())
@@ -125,10 +124,10 @@ class BlockedRepair:
     """
 
     def __init__(
-        self, table: PieceTable, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float,
+        self, layout: Layout, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float,
         left_to_others: Sequence[Source] = (),
     ) -> None:  # fmt: skip
-        self._table, self._spares, self._sources, self._waits = table, spares, sources, waits
+        self._layout, self._spares, self._sources, self._waits = layout, spares, sources, waits
         self._horizon_s, self._left_to_others = horizon_s, left_to_others
 
     @property
@@ -154,7 +153,7 @@ class BlockedRepair:
 
     def add_shortage_losses(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
         """Return ``unblocked`` plus the losses at each level of server shortage. Raises :class:`Degenerate`."""
-        scheme, total = self._table.scheme, unblocked
+        scheme, total = self._layout.scheme, unblocked
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
         sources = [self._sources[number] for number in numbers]
         injections = sum(
@@ -171,14 +170,14 @@ class BlockedRepair:
                     for distribution in self._deficits
                 )
                 if any_group * injections <= NEGLIGIBLE * min(
-                    total.incidents.value, total.groups.value / self._table.groups
+                    total.incidents.value, total.groups.value / self._layout.groups
                 ):
                     continue
                 if self._spares.is_shared:
                     raise Degenerate("repairs may wait for a replacement, and servers hold several pieces of a stripe")
                 own = stream.child(f"deficit {deficit} of {fatal}")
-                table, scale = self._build_punctured_table(deficit, fatal, own)
-                found = estimator(table, sources, self._build_blocked_waits(numbers, table.scheme), own)
+                layout, scale = self._puncture_layout(deficit, fatal, own)
+                found = estimator(layout, sources, self._build_blocked_waits(numbers, layout.scheme), own)
                 together = found.groups.value / found.incidents.value if found.incidents.value else 1.0
                 any_fatal = 1.0 if share >= 1 else 1 - portable_math.power(1 - share, max(together, 1.0))
                 # In a full cluster the table still has the spare servers, each of which would cause incidents of its own.
@@ -188,7 +187,7 @@ class BlockedRepair:
                 incidents = throughout * any_group
                 hazard = incidents * (1 / self._estimate_episode_incidents(deficit, throughout.value))
                 weight = each_group * share * scale
-                chunks = scheme.compute_mean_chunks_lost(fatal) / table.scheme.compute_mean_chunks_lost(fatal - deficit)
+                chunks = scheme.compute_mean_chunks_lost(fatal) / layout.scheme.compute_mean_chunks_lost(fatal - deficit)
                 blocked = Losses(incidents, hazard, found.groups * weight, found.size_bytes * (weight * chunks))
                 total += blocked.widen(MODEL_ERROR)
         for source in self._sources:
@@ -241,7 +240,7 @@ class BlockedRepair:
     def _build_blocked_waits(self, numbers: list[int], scheme: Redundancy) -> Waits:
         """Return the repair times during a server shortage, for the sources at the indexes ``numbers``."""
         waits = self._zero_server_waits()
-        is_full = self._are_disks_blocked or self._spares.needed > self._table.scheme.width
+        is_full = self._are_disks_blocked or self._spares.needed > self._layout.scheme.width
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
             if is_full and source.replace_s is not None and not self._spares.takes_servers(source):
                 levels[:] = np.maximum(
@@ -256,7 +255,7 @@ class BlockedRepair:
     @cached_property
     def _injections_by_server(self) -> Floats:
         """Approximate expected number of losses of each server in the horizon; used only to rank servers."""
-        by_disk = np.zeros(self._table.disk_count)
+        by_disk = np.zeros(self._layout.device_count)
         for source in self._sources:
             if source.effect == "loss" and self._spares.takes_servers(source):
                 by_disk += (source.member >= 0) * float(source.injections.sum())
@@ -265,13 +264,13 @@ class BlockedRepair:
     def _sort_likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
         return servers[np.lexsort((stream.uniforms(len(servers)), -self._injections_by_server[servers].round(12)))]
 
-    def _build_punctured_table(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
-        """Build a placement table of the redundancy groups that are missing ``deficit`` replicas or fragments.
+    def _puncture_layout(self, deficit: int, fatal: int, stream: Stream) -> tuple[Layout, float]:
+        """Return the layout of the redundancy groups that are missing ``deficit`` replicas or fragments.
 
-        Returns the table, which omits the missing ones, and a scale factor for its group count.
+        It omits the missing pieces. The second value is a scale factor for its group count.
         """
-        table, spares, width = self._table, self._spares, self._table.scheme.width
-        disks = table.disks
+        layout, spares, width = self._layout, self._spares, self._layout.scheme.width
+        disks = layout.rows
         if spares.count and spares.needed == width:
             # Repairs have brought every group to the same servers. Groups that shared their disks still do.
             ranks = np.unique(hash_rows(disks), return_inverse=True)[1]
@@ -281,13 +280,13 @@ class BlockedRepair:
                 columns.append(own[assign_disks_by_rank(server, ranks, spares.disk_bytes[own].tolist())])
             disks = np.stack(columns, axis=1)
         servers = spares.server_of[disks]
-        is_out = np.isin(servers, self._sort_likeliest_first(servers[stream.integer(table.rows)], stream)[:deficit])
+        is_out = np.isin(servers, self._sort_likeliest_first(servers[stream.integer(len(layout.rows))], stream)[:deficit])
         rows = is_out.sum(axis=1) == deficit
         left = disks[rows][~is_out[rows]].reshape(-1, width - deficit)
-        expected = table.groups * math.comb(width, deficit) / math.comb(spares.needed, deficit)
-        scheme = puncture(table.scheme, deficit, fatal)
-        scale = expected * (spares.shortfall_ratio if deficit else 1.0) / (table.weight * len(left))
-        return PieceTable(scheme, left, table.lengths[rows], table.disk_count, table.weight), scale
+        expected = layout.groups * math.comb(width, deficit) / math.comb(spares.needed, deficit)
+        scheme = puncture(layout.scheme, deficit, fatal)
+        scale = expected * (spares.shortfall_ratio if deficit else 1.0) / (layout.weight * len(left))
+        return layout.select(rows, scheme, left), scale
 
     # The distribution of the deficit
 
@@ -380,7 +379,7 @@ class BlockedRepair:
     def _estimate_deficits(self, times_s: Floats, *, for_any_group: bool) -> Floats:
         """Return P(no spare is left and d servers are short) as [times, d]; the last column covers larger d."""
         out, lost_ratio = self._estimate_servers_out(times_s, for_any_group=for_any_group)
-        largest = self._table.scheme.width
+        largest = self._layout.scheme.width
         deficits, lost = np.zeros((len(times_s), largest + 1)), np.zeros((len(times_s), largest + 1))
         lost[:, 0] = 1.0
         for chance in out[:, self._spares.count :].T:

@@ -12,21 +12,20 @@ Counting ignores outages, and overlaps of a burst with other failures. If these 
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import combinations
 
 import numpy as np
-import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.risk.estimates import Degenerate, Estimate, Floats, Losses, compute_hazard
 from feitian_sim.pangu.risk.incidents import Episode, estimate_incidents_per_group, mask_failed_disks
+from feitian_sim.pangu.risk.layout import SETS_AT_ONCE, Ints, Layout
+from feitian_sim.pangu.risk.sampler import Bursts, BurstSampler, compute_binomial_sizes, create_fixed_size
 from feitian_sim.pangu.risk.sources import BINS, Source
-from feitian_sim.pangu.risk.table import SETS_AT_ONCE, PieceTable
 from feitian_sim.pangu.risk.waits import Waits
 
-Ints = npt.NDArray[np.int64]
 #: Maximum number of distinct failure events of a source that are enumerated.
 _MAX_INJECTIONS = 512
 #: Maximum relative size of the next-order term for which the leading order is accepted.
@@ -38,19 +37,19 @@ _NUMERICAL = 1e-3
 
 
 def estimate_by_counting(
-    table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float, stream: Stream
+    layout: Layout, sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float, stream: Stream
 ) -> tuple[Losses, list[str]]:
     """Estimate data loss within a horizon with the counting method; also describe any causes that it omits.
 
     Raises :class:`Degenerate` if the method does not apply.
     """
     destroying = [source for source in sources if source.effect != "outage"]
-    single = [source for source in destroying if _takes_one_piece(table, source)]
+    single = [source for source in destroying if _takes_one_piece(layout, source)]
     bursts = [source for source in destroying if source not in single]
     total, left_out = Losses(), []
     for source in bursts:
         injections = float(source.injections.sum()) * len(source.sizes)
-        each = compute_burst_losses(table, source, precision, stream.child(source.name))
+        each = compute_burst_losses(layout, source, precision, stream.child(source.name))
         if each is None:
             left_out.append(f"the bursts of {source.name}")
         elif injections:
@@ -58,7 +57,7 @@ def estimate_by_counting(
             total += Losses(each.incidents * injections, hazard, each.groups * injections, each.size_bytes * injections)
     if single:
         total += _estimate_overlaps(
-            table,
+            layout,
             [sources.index(single_source) for single_source in single],
             sources,
             waits,
@@ -74,51 +73,53 @@ def estimate_by_counting(
     return total, left_out
 
 
-def _takes_one_piece(table: PieceTable, source: Source) -> bool:
+def _takes_one_piece(layout: Layout, source: Source) -> bool:
     """Whether failures occur at random times and each destroys at most one fragment per redundancy group."""
-    return source.is_single and not source.times_s and is_apart(table, source)
+    return source.is_single and not source.times_s and is_apart(layout, source)
 
 
-def is_apart(table: PieceTable, source: Source) -> bool:
+def is_apart(layout: Layout, source: Source) -> bool:
     """Whether no disk, machine or rack that the source can fail holds two fragments of one redundancy group."""
-    return source.unit == "disk" or table.count_max_per_domain(source.member) == 1
+    return source.unit == "disk" or layout.count_max_per_domain(source.member) == 1
 
 
 # --- bursts ---------------------------------------------------------------------------------------
 
 
-def compute_burst_losses(table: PieceTable, source: Source, precision: float, stream: Stream) -> Losses | None:
+def compute_burst_losses(layout: Layout, source: Source, precision: float, stream: Stream) -> Losses | None:
     """Return the data lost by one failure event in a fully redundant cluster; None if it cannot be counted."""
     if source.taken is not None:
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
         if sum(ways) <= _MAX_INJECTIONS:
-            return _lookup_result(table, source, source.taken, ways)
-    if len(source.sizes) > 1 or (source.member[table.pieces_on > 0] < 0).any() or not is_apart(table, source):
+            return _lookup_result(layout, source, source.taken, ways)
+    if len(source.sizes) > 1 or (source.member[layout.pieces_on > 0] < 0).any() or not is_apart(layout, source):
         return None
-    scheme = table.scheme
-    counts = range(scheme.fewest_fatal, scheme.width + 1)
-    chances = np.array(
-        [scheme.count_fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
+    count = len(source.domain)
+    sizes = (
+        compute_binomial_sizes(count, source.chance)
+        if source.taken is None
+        else create_fixed_size(count, source.taken[0])
     )
-    if not chances.any():
+    bursts = Bursts(source.member, sizes, is_apart=True)
+    group_ratio, chunk_ratio = bursts.compute_group_risk(layout.scheme)
+    if not group_ratio:
         return Losses()
-    groups = Estimate.exact(table.groups * float(chances.sum()))
-    chunks = math.fsum(
-        chance * scheme.compute_mean_chunks_lost(count) for count, chance in zip(counts, chances, strict=True)
-    )
-    sums = np.cumsum(chances)
+    sampler = BurstSampler(layout, bursts, stream)
+    if not len(sampler.chances):
+        return None
 
-    def draw() -> Episode:
-        group = stream.integer(table.rows)
-        count = counts[int(np.searchsorted(sums, stream.uniform() * sums[-1]))]
-        members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)]
-        return Episode(group, (), (source, source.draw_all_failed(members[:count], members[count:], stream)))
+    def list_episodes() -> Iterator[Episode]:
+        while True:
+            for row, is_failed in zip(*sampler.draw(sampler.draw_sizes(SETS_AT_ONCE)), strict=True):
+                yield Episode(int(row), (), (source, np.flatnonzero(is_failed)))
 
-    incidents = (groups * estimate_incidents_per_group(table, draw, precision)).cap_at(1.0)
-    return Losses(incidents, compute_hazard(incidents), groups, Estimate.exact(table.groups * chunks * table.mean_length))
+    groups = Estimate.exact(layout.groups * group_ratio)
+    incidents = (groups * estimate_incidents_per_group(layout, list_episodes().__next__, precision)).cap_at(1.0)
+    size_bytes = layout.groups * layout.scheme.data_count * chunk_ratio * layout.mean_piece_bytes
+    return Losses(incidents, compute_hazard(incidents), groups, Estimate.exact(size_bytes))
 
 
-def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[int]) -> Losses:
+def _lookup_result(layout: Layout, source: Source, taken: Ints, ways: list[int]) -> Losses:
     injections = [
         (np.array(members, dtype=np.int64), 1 / (ways[domain] * len(ways)))
         for domain in range(len(ways))
@@ -127,24 +128,19 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
     sums = np.zeros(3)
     for first in range(0, len(injections), SETS_AT_ONCE):
         some = injections[first : first + SETS_AT_ONCE]
-        failed = mask_failed_disks(table, [[(source, members)] for members, _ in some])
+        failed = mask_failed_disks(layout, [[(source, members)] for members, _ in some])
         chance = np.array([chance for _, chance in some])
-        sets, groups = table.find_destroyed(failed)
-        sizes = table.lengths[groups] * table.scheme.count_lost(table.mask_missing(failed, sets, groups)).astype(np.int64)
+        sets, groups = layout.find_destroyed(failed)
+        sizes = layout.piece_bytes[groups] * layout.scheme.count_lost(layout.mask_missing(failed, sets, groups)).astype(
+            np.int64
+        )
         sums += [
             chance[np.unique(sets)].sum(),
-            table.weight * chance[sets].sum(),
-            table.weight * (chance[sets] * sizes).sum(),
+            layout.weight * chance[sets].sum(),
+            layout.weight * (chance[sets] * sizes).sum(),
         ]
     incidents = Estimate.exact(min(1.0, float(sums[0])))
     return Losses(incidents, compute_hazard(incidents), Estimate.exact(float(sums[1])), Estimate.exact(float(sums[2])))
-
-
-def _compute_exact_hit_chance(source: Source, count: int, width: int) -> float:
-    """Return the probability that, of ``width`` given devices, an event fails exactly ``count`` chosen ones."""
-    checked = np.arange(width)
-    chances = source.compute_next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
-    return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
 def _draw_fatal_order(scheme: Redundancy, count: int, stream: Stream) -> Ints:
@@ -159,15 +155,15 @@ def _draw_fatal_order(scheme: Redundancy, count: int, stream: Stream) -> Ints:
 
 
 def _estimate_overlaps(
-    table: PieceTable, numbers: list[int], sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float,
+    layout: Layout, numbers: list[int], sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float,
     stream: Stream,
 ) -> Losses:  # fmt: skip
     """Estimate data loss from overlapping single-fragment failures of the sources indexed by ``numbers``."""
-    scheme, own = table.scheme, [sources[number] for number in numbers]
+    scheme, own = layout.scheme, [sources[number] for number in numbers]
     # Disks of one kind are affected by the same sources. A piece gets its share of the damage of its disk.
-    used = table.pieces_on > 0
+    used = layout.pieces_on > 0
     kinds, kind = np.unique(np.stack([source.member[used] >= 0 for source in own], axis=1), axis=0, return_inverse=True)
-    pieces = np.bincount(kind.ravel(), weights=table.pieces_on[used])
+    pieces = np.bincount(kind.ravel(), weights=layout.pieces_on[used])
     per_piece = np.bincount(kind.ravel()) / pieces
     exposure = kinds * np.where([source.effect == "damage" for source in own], per_piece[:, np.newaxis], 1.0)
     integral = _OverlapIntegral(waits, numbers, horizon_s, scheme.width - scheme.data_count)
@@ -180,7 +176,7 @@ def _estimate_overlaps(
         orders = (scheme.count_fatal_sets(count) * count - already) * math.factorial(count - 1)
         for injections, repeat in zip(rates, repeats.tolist(), strict=True):
             each = exposure * injections / bin_s
-            found = orders * repeat * bin_s * table.groups * integral.compute_rate(each, pieces / pieces.sum(), count)
+            found = orders * repeat * bin_s * layout.groups * integral.compute_rate(each, pieces / pieces.sum(), count)
             groups += found
             chunks += found * scheme.compute_mean_chunks_lost(count)
             missing = max(missing, integral.compute_missing_ratio(each))
@@ -188,9 +184,9 @@ def _estimate_overlaps(
     if next_order > _NEXT_ORDER:
         raise Degenerate(f"a piece is missing {missing:.1%} of the time, which is too often for a sum of rare overlaps")
     lost, size_bytes = (
-        Estimate(*bounds.tolist()).widen(next_order + _NUMERICAL) for bounds in (groups, chunks * table.mean_length)
+        Estimate(*bounds.tolist()).widen(next_order + _NUMERICAL) for bounds in (groups, chunks * layout.mean_piece_bytes)
     )
-    incidents = lost * _estimate_overlap_incidents(table, own, waits, precision, stream)
+    incidents = lost * _estimate_overlap_incidents(layout, own, waits, precision, stream)
     return Losses(incidents, incidents, lost, size_bytes)
 
 
@@ -238,22 +234,22 @@ class _OverlapIntegral:
 
 
 def _estimate_overlap_incidents(
-    table: PieceTable, sources: Sequence[Source], waits: Waits, precision: float, stream: Stream
+    layout: Layout, sources: Sequence[Source], waits: Waits, precision: float, stream: Stream
 ) -> Estimate:
     """Estimate data-loss incidents per lost redundancy group: 1 / the number of groups on the same failed devices.
 
     If groups are repaired one by one, some may already be safe. The confidence interval then extends to 1.
     """
-    scheme, shares = table.scheme, []
+    scheme, shares = layout.scheme, []
     for source in {candidate.unit: candidate for candidate in sources if candidate.effect == "loss"}.values():
 
         def draw(source: Source = source) -> Episode:
-            group, count = stream.integer(table.rows), scheme.fewest_fatal
-            members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)[:count]]
+            group, count = stream.integer(len(layout.rows)), scheme.fewest_fatal
+            members = source.member[layout.rows[group]][_draw_fatal_order(scheme, count, stream)[:count]]
             return Episode(group, (), (source, members[members >= 0]))
 
-        shares.append(estimate_incidents_per_group(table, draw, precision))
-    is_everywhere = all((candidate.member[table.pieces_on > 0] >= 0).all() for candidate in sources)
+        shares.append(estimate_incidents_per_group(layout, draw, precision))
+    is_everywhere = all((candidate.member[layout.pieces_on > 0] >= 0).all() for candidate in sources)
     if not waits.is_shared or not is_everywhere or any(candidate.effect == "damage" for candidate in sources):
         shares.append(Estimate.exact(1.0))
     if len(shares) == 1:

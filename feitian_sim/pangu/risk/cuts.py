@@ -2,7 +2,7 @@
 
 A *cut* is a set of servers whose loss destroys data of a chunk or stripe, and that has no server to spare: a copyset, or
 any four servers of a stripe under RS(6,3). A burst loses data if it contains a cut. The dataset has the cuts of the rows,
-whose risk :mod:`.bursts` and :mod:`.stripe_losses` compute, and those that :mod:`.unseen` estimates.
+whose risk :mod:`.bursts` computes, and those that :mod:`.unseen` estimates.
 
 Policies treat sets differently by their *shape*: how many pairs of their servers share a zone, a power domain and a rack.
 So each shape is estimated by itself, and its unseen cuts are taken to be random sets of that shape.
@@ -20,10 +20,11 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.risk.bursts import BurstRisk, compute_subset_probability
 from feitian_sim.pangu.risk.domain_losses import group_by_domain
+from feitian_sim.pangu.risk.estimates import Floats
 from feitian_sim.pangu.risk.layout import Ints, Layout, count_distinct_rows, sort_rows, split_into_blocks
+from feitian_sim.pangu.risk.sampler import list_subsets
 from feitian_sim.pangu.risk.unseen import estimate_unseen
 
-Floats = npt.NDArray[np.float64]
 #: The subsets of rows that are examined for each size of cuts. If there are more, only some servers are considered.
 _MAX_SUBSETS = 1 << 20
 #: The random bursts for one risk: the most of them, of the subsets of each, and of the subsets of all.
@@ -49,7 +50,7 @@ def estimate_cuts(layout: Layout, max_size: int, stream: Stream) -> list[Cuts]:
     """Return the cuts of up to ``max_size`` servers, by size and shape; nothing for sizes of which the rows have all."""
     scheme = layout.scheme
     levels = _list_levels(layout)
-    smallest = 1 if layout.shares_servers else scheme.fewest_fatal
+    smallest = scheme.fewest_fatal if layout.is_apart else 1
     shuffled = layout.servers[stream.permutation(len(layout.servers))]
     estimates = []
     for size in range(smallest, min(max_size, scheme.width - scheme.data_count + 1) + 1):
@@ -156,19 +157,19 @@ def _list_cuts(layout: Layout, servers: Ints, size: int) -> Iterator[npt.NDArray
     scheme = layout.scheme
     is_chosen = np.zeros(layout.view.count, dtype=np.bool_)
     is_chosen[servers] = True
-    is_minimal = size == scheme.fewest_fatal and not layout.shares_servers
+    is_minimal = size == scheme.fewest_fatal and layout.is_apart
     for block in split_into_blocks(len(layout.rows)):
         rows = layout.rows[block]
         rows = rows[sum(is_chosen.take(column).view(np.uint8) for column in rows.T) >= max(size, scheme.fewest_fatal)]
         if not len(rows):
             continue
         masks = np.broadcast_to(1 << np.arange(scheme.width), rows.shape)
-        holders = group_by_domain(rows, scheme) if layout.shares_servers else (rows, masks)
+        holders = (rows, masks) if layout.is_apart else group_by_domain(rows, scheme)
         is_member = is_chosen[holders[0]] & (holders[1] != 0)
         member_counts = is_member.sum(axis=1)
         for count in range(size, int(member_counts.max()) + 1):
             is_taken = is_member & (member_counts == count)[:, None]
-            subsets = np.array(list(combinations(range(count), size)))
+            subsets = list_subsets(count, size)
             members = holders[0][is_taken].reshape(-1, count)[:, subsets].reshape(-1, size)
             pieces = holders[1][is_taken].reshape(-1, count)[:, subsets].reshape(-1, size)
             lost = pieces.sum(axis=1)
@@ -198,7 +199,7 @@ def _count_in_bursts(layout: Layout, cuts: Sequence[Cuts], failures: int, stream
 def _choose_subsets(members: int, size: int, limit: int, stream: Stream) -> Ints:
     """Return all subsets of ``size`` of ``range(members)``, or ``limit`` random ones if there are more."""
     if math.comb(members, size) <= limit:
-        return np.array(list(combinations(range(members), size)))
+        return list_subsets(members, size)
     return _draw_subsets(members, size, limit, stream)
 
 

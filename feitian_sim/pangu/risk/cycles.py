@@ -27,13 +27,12 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.pangu.risk.config import DurabilityConfig
-from feitian_sim.pangu.risk.estimates import Degenerate, Estimate, Floats, Losses, Z, compute_hazard
+from feitian_sim.pangu.risk.estimates import Degenerate, Estimate, Floats, Losses, Z, compute_hazard, draw_columns
 from feitian_sim.pangu.risk.incidents import Episode, Injection, estimate_incidents_per_group
+from feitian_sim.pangu.risk.layout import Ints, Layout, pack_masks
 from feitian_sim.pangu.risk.sources import BINS, TAILED, Source, draw_cells
-from feitian_sim.pangu.risk.table import PieceTable, pack_masks
 from feitian_sim.pangu.risk.waits import Waits
 
-Ints = npt.NDArray[np.int64]
 Flags = npt.NDArray[np.bool_]
 
 #: The probability of a failure before the next repair, and the share of the choice of its source that stays balanced.
@@ -88,12 +87,12 @@ class _Cycles:
 
 
 def estimate_by_biasing(
-    table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, config: DurabilityConfig, stream: Stream
+    layout: Layout, sources: Sequence[Source], waits: Waits, horizon_s: float, config: DurabilityConfig, stream: Stream
 ) -> Losses:
     """Estimate data loss within a horizon by failure biasing (importance sampling). Raises :class:`Degenerate`."""
     if not any(source.injections.any() for source in sources):
         return Losses()
-    sampler = _Sampler(table, sources, waits, horizon_s, stream)
+    sampler = _Sampler(layout, sources, waits, horizon_s, stream)
     batch = min(_BATCH, config.cycles)
     pilot = min(_ROUGH_PILOT, batch) if config.precision > _INCIDENTS_ERROR else batch
     for _ in range(_PILOTS if len(sources) > 1 else 0):
@@ -102,7 +101,7 @@ def estimate_by_biasing(
     predictions: list[Floats] = []
     while len(batches) * batch < config.cycles:
         batches.append(sampler.run(batch))
-        predictions.append(batches[-1].weight / _predict_lost_groups(table, sources, waits, batches[-1]))
+        predictions.append(batches[-1].weight / _predict_lost_groups(layout, sources, waits, batches[-1]))
         weights = np.concatenate([cycles.weight for cycles in batches])
         groups_error = Estimate.from_samples(weights, len(batches) * batch).error_ratio
         incidents_error = Estimate.from_samples(np.concatenate(predictions), len(batches) * batch).error_ratio
@@ -112,7 +111,7 @@ def estimate_by_biasing(
     ended = _Cycles(*(np.concatenate([getattr(cycles, part.name) for cycles in batches]) for part in fields(_Cycles)))
     # Cycles start only while the group is whole.
     busy_ratio = sampler.busy_s / sampler.count / horizon_s
-    ended.weight *= table.groups / (1 + busy_ratio)
+    ended.weight *= layout.groups / (1 + busy_ratio)
     length_s = sampler.busy_s / sampler.total_weight if sampler.total_weight else 0.0
     # The relative error from treating cycles as short against the horizon. It widens the confidence intervals.
     renewal_error = busy_ratio * length_s / horizon_s
@@ -130,8 +129,8 @@ def estimate_by_biasing(
     for scheduled in np.unique(ended.scheduled).tolist():
         part = ended[ended.scheduled == scheduled]
         groups = Estimate.from_samples(part.weight, count)
-        sizes = table.lengths[part.group] * table.scheme.count_lost(pack_masks(part.lost)).astype(np.int64)
-        incidents = groups * _estimate_cycle_incidents(table, sources, waits, part, config.precision, stream)
+        sizes = layout.piece_bytes[part.group] * layout.scheme.count_lost(pack_masks(part.lost)).astype(np.int64)
+        incidents = groups * _estimate_cycle_incidents(layout, sources, waits, part, config.precision, stream)
         injections = float(sources[scheduled].injections.sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
         hazard = compute_hazard(incidents * (1 / injections), injections) if injections else incidents
         total += Losses(incidents, hazard, groups, Estimate.from_samples(part.weight * sizes, count))
@@ -141,13 +140,11 @@ def estimate_by_biasing(
 class _Sampler:
     """Samples failure-and-repair cycles and accumulates their total weights."""
 
-    def __init__(
-        self, table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, stream: Stream
-    ) -> None:
-        self._table, self._sources, self._waits, self._stream = table, sources, waits, stream
+    def __init__(self, layout: Layout, sources: Sequence[Source], waits: Waits, horizon_s: float, stream: Stream) -> None:
+        self._layout, self._sources, self._waits, self._stream = layout, sources, waits, stream
         self._horizon_s = horizon_s
         self._bin_s = horizon_s / BINS
-        self._state_class_count = 2 * table.scheme.width
+        self._state_class_count = 2 * layout.scheme.width
         self._leaning = np.ones((self._state_class_count, len(sources)))
         self._cumulative = [np.r_[0.0, np.cumsum(source.injections)] for source in sources]
         self._is_scheduled = np.array([bool(source.times_s) for source in sources])
@@ -174,7 +171,7 @@ class _Sampler:
         fatal_batches = []
         estimate = 0.0
         for step in range(1, _MAX_STEPS):
-            is_fatal = self._table.scheme.mask_fatal(pack_masks(cycles.lost))
+            is_fatal = self._layout.scheme.mask_fatal(pack_masks(cycles.lost))
             fatal_batches.append(cycles[is_fatal & (cycles.weight > 0)])
             # Russian roulette: cycles lighter than the running estimate continue only by chance, with a higher weight.
             estimate += float(fatal_batches[-1].weight.sum()) / count
@@ -194,8 +191,8 @@ class _Sampler:
 
         Each weight is the expected number of such cycles for one redundancy group in the time span.
         """
-        group = self._table.draw_groups(self._stream, count)
-        disks = self._table.disks[group].astype(np.int64)
+        group = self._layout.draw_groups(self._stream, count)
+        disks = self._layout.rows[group].astype(np.int64)
         exposure, alone = (
             np.stack(arrays, axis=1)
             for arrays in zip(*(self._compute_exposure(s, disks) for s in self._sources), strict=True)
@@ -223,7 +220,7 @@ class _Sampler:
         # Cycles start more often in bins in which any source has a higher failure rate.
         shares = injections / np.maximum(injections.sum(axis=1, keepdims=True), 1e-300)
         activity = shares.sum(axis=0)
-        bins = _draw_columns((shares * activity)[chosen], self._stream)
+        bins = draw_columns((shares * activity)[chosen], self._stream)
         cycles.weight *= (shares * activity).sum(axis=1)[chosen] / np.maximum(activity[bins], 1e-300)
         cycles.now = (bins + self._stream.uniforms(count)) * self._bin_s
         self._fail(cycles, rows, chosen, exposure[rows, chosen], 0)
@@ -233,7 +230,7 @@ class _Sampler:
         """Compute one source's ``exposure`` and ``alone`` arrays; see the fields of :class:`_Cycles`."""
         members = source.member[disks]
         if source.effect == "damage":
-            return (members >= 0) / self._table.pieces_on[disks], np.ones(disks.shape, dtype=np.bool_)
+            return (members >= 0) / self._layout.pieces_on[disks], np.ones(disks.shape, dtype=np.bool_)
         domains = np.where(members >= 0, source.domain[members], -1)
         exposure, alone = np.zeros(disks.shape), np.ones(disks.shape, dtype=np.bool_)
         if source.is_single and source.unit == "disk":
@@ -302,7 +299,7 @@ class _Sampler:
         """
         state_class = 2 * cycles.lost[rows].sum(axis=1) + (cycles.back[rows] < math.inf).any(axis=1)
         biased = self._leaning[state_class] * (natural > 0)
-        chosen = _draw_columns(biased, self._stream)
+        chosen = draw_columns(biased, self._stream)
         at = np.arange(len(rows)), chosen
         cycles.weight[rows] *= natural[at] * biased.sum(axis=1) / self._leaning[state_class, chosen]
         cycles.choices[rows, state_class, chosen] += 1
@@ -311,13 +308,13 @@ class _Sampler:
 
     def _fail(self, cycles: _Cycles, rows: Ints, chosen: Ints, exposure: Floats, step: int) -> None:
         """Inject a failure from the chosen source in each row, and start the affected fragments' repair timers."""
-        first = _draw_columns(exposure, self._stream)
+        first = draw_columns(exposure, self._stream)
         for number, source in enumerate(self._sources):
             own = (chosen == number) & (cycles.weight[rows] > 0)
             if not own.any():
                 continue
             affected = rows[own]
-            members = source.member[self._table.disks[cycles.group[affected]]]
+            members = source.member[self._layout.rows[cycles.group[affected]]]
             hit, inside, ratio = self._draw_hit_pieces(source, members, first[own])
             cycles.weight[affected] *= ratio
             lost, missing = cycles.lost[affected], cycles.missing[affected]
@@ -351,7 +348,7 @@ class _Sampler:
         domain = source.domain[members[rows, first]]
         inside = (members >= 0) & (source.domain[members] == domain[:, np.newaxis])
         checked, hits = np.zeros(len(first), dtype=np.int64), np.ones(len(first), dtype=np.int64)
-        scheme = self._table.scheme
+        scheme = self._layout.scheme
         # A burst is made to take about as many pieces as a loss needs.
         bias = 0.0 if source.effect == "outage" else min(0.6, scheme.fewest_fatal / scheme.width)
         for column in range(members.shape[1]):
@@ -382,7 +379,7 @@ class _Sampler:
             timer_start = np.maximum(now, np.where(is_known, cycles.due[rows], 0.0).max(axis=1))
         wait, ratio = self._waits.draw(np.full(len(rows), source), level, self._stream)
         # The timer of a group that is lost has no part in its likelihood.
-        cycles.weight[rows] *= np.where(self._table.scheme.mask_fatal(pack_masks(cycles.lost[rows])), 1.0, ratio)
+        cycles.weight[rows] *= np.where(self._layout.scheme.mask_fatal(pack_masks(cycles.lost[rows])), 1.0, ratio)
         cycles.cause[rows, column] = source
         cycles.step[rows, column] = step
         cycles.level[rows, column] = level
@@ -398,7 +395,7 @@ class _Sampler:
         back[returned] = math.inf
         missing = lost | (back < math.inf)
         ready = (due <= now) & ~returned
-        is_blocked = self._table.scheme.mask_fatal(pack_masks(missing))[:, np.newaxis]
+        is_blocked = self._layout.scheme.mask_fatal(pack_masks(missing))[:, np.newaxis]
         # A repair also restores damaged pieces, and those that lazy repair has left waiting.
         waited = lost & ((due == math.inf) | self._is_damage[cause]) & ready.any(axis=1, keepdims=True)
         whole = returned | ((ready | waited) & ~is_blocked)
@@ -423,15 +420,8 @@ def _compute_chance_of_any(expected: Floats) -> Floats:
     return chance
 
 
-def _draw_columns(weights: Floats, stream: Stream) -> Ints:
-    """Draw one column index per row, with probability proportional to ``weights``."""
-    sums = np.cumsum(weights, axis=1)
-    picked: Ints = (sums < stream.uniforms(len(weights))[:, np.newaxis] * sums[:, -1:]).sum(axis=1)
-    return picked
-
-
 def _estimate_cycle_incidents(
-    table: PieceTable, sources: Sequence[Source], waits: Waits, fatal: _Cycles, precision: float, stream: Stream
+    layout: Layout, sources: Sequence[Source], waits: Waits, fatal: _Cycles, precision: float, stream: Stream
 ) -> Estimate:
     """Estimate data-loss incidents per lost redundancy group by sampling the cycles that lost data."""
     natural = fatal.weight / fatal.weight.sum()
@@ -440,7 +430,7 @@ def _estimate_cycle_incidents(
     causes = np.stack([(fatal.lost & (fatal.cause == number)).sum(axis=1) for number in range(len(sources))], axis=1)
     stratum = np.unique(causes, axis=0, return_inverse=True)[1].ravel()
     shares = np.bincount(stratum, weights=natural)
-    predicted = natural / _predict_lost_groups(table, sources, waits, fatal)
+    predicted = natural / _predict_lost_groups(layout, sources, waits, fatal)
     predicted /= predicted.sum()
     biased = predicted / 2 + (natural + natural / shares[stratum] / len(shares)) / 4
     sums = np.cumsum(biased)
@@ -448,7 +438,7 @@ def _estimate_cycle_incidents(
     def draw() -> Episode:
         row = int(np.searchsorted(sums, stream.uniform() * sums[-1]))
         columns = np.flatnonzero(fatal.lost[row])
-        steps, disks = fatal.step[row, columns], table.disks[fatal.group[row]]
+        steps, disks = fatal.step[row, columns], layout.rows[fatal.group[row]]
         injections: list[Injection | None] = []
         for step in np.unique(steps).tolist():
             taken = columns[steps == step]
@@ -468,12 +458,12 @@ def _estimate_cycle_incidents(
 
     # The cycles are a sample too, in which few may make many of the incidents. More episodes do not reduce that error.
     deviations = predicted - natural
-    return estimate_incidents_per_group(table, draw, precision).widen(
+    return estimate_incidents_per_group(layout, draw, precision).widen(
         Z * math.sqrt(float((deviations * deviations).sum()))
     )
 
 
-def _predict_lost_groups(table: PieceTable, sources: Sequence[Source], waits: Waits, fatal: _Cycles) -> Floats:
+def _predict_lost_groups(layout: Layout, sources: Sequence[Source], waits: Waits, fatal: _Cycles) -> Floats:
     """Return roughly how many groups are lost together at the end of each cycle: float64[cycles].
 
     They are few if the failed devices are small, or if an earlier repair has almost ended.
@@ -492,15 +482,15 @@ def _predict_lost_groups(table: PieceTable, sources: Sequence[Source], waits: Wa
         if not source.is_single:
             taken = source.chance * source.sizes if source.taken is None else source.taken
             event_disks *= max(1.0, float(taken.mean()))
-        disk_ratios[is_cause] = event_disks / table.disk_count
+        disk_ratios[is_cause] = event_disks / layout.device_count
         if waits.is_shared or waits.batch_size > 1:
             continue
         for level in np.unique(fatal.level[is_cause & is_earlier]).tolist():
             is_waiting = is_cause & is_earlier & (fatal.level == level)
             waiting_ratios[is_waiting] = waits.compute_pending_chance(number, level, ages_s[is_waiting])
     # If placement is random, any pieces of another group may be on the failed devices, in any order.
-    orders = math.perm(table.scheme.width, table.scheme.fewest_fatal)
-    on_devices = table.groups * np.minimum(orders * disk_ratios.prod(axis=1), 1.0)
-    on_same_disks = 0.0 if table.distinct is None else table.groups / table.distinct[0].rows
+    orders = math.perm(layout.scheme.width, layout.scheme.fewest_fatal)
+    on_devices = layout.groups * np.minimum(orders * disk_ratios.prod(axis=1), 1.0)
+    on_same_disks = 0.0 if layout.merged is None else layout.groups / len(layout.merged[0].rows)
     counts: Floats = 1 + (on_devices + on_same_disks * disk_ratios.all(axis=1)) * waiting_ratios.prod(axis=1)
     return counts

@@ -30,8 +30,8 @@ from feitian_sim.pangu.risk.blocked import (
     list_loss_thresholds,
 )
 from feitian_sim.pangu.risk.estimates import Estimate, Floats, Losses
+from feitian_sim.pangu.risk.layout import Layout
 from feitian_sim.pangu.risk.sources import BINS, TAILED, Source, compute_midpoints
-from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.pangu.risk.waits import Waits
 
 #: The most domains that are out together, and the most sets of domains that are simulated for each number.
@@ -57,17 +57,17 @@ class State:
 Without = Callable[[tuple[tuple[int, ...], ...]], State | None]
 
 
-def displaces(table: PieceTable, source: Source) -> bool:
+def displaces(layout: Layout, source: Source) -> bool:
     """Return whether a source takes out, at random times, one of so few domains that repair may find no legal place."""
     if source.unit == "disk" or source.times_s or not source.is_single:
         return False
     # Disks that the source never fails may take the pieces, which the simulation shows.
-    is_few = len(source.domain) <= table.scheme.width + _SPARE_DOMAINS
-    return is_few and (source.unit == "rack" or table.count_max_per_domain(source.member) > 1)
+    is_few = len(source.domain) <= layout.scheme.width + _SPARE_DOMAINS
+    return is_few and (source.unit == "rack" or layout.count_max_per_domain(source.member) > 1)
 
 
 def add_displaced_losses(
-    table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, without: Without, known: Losses,
+    layout: Layout, sources: Sequence[Source], waits: Waits, horizon_s: float, without: Without, known: Losses,
     estimator: Estimator, stream: Stream, displacing: Sequence[Source],
 ) -> Losses:  # fmt: skip
     """Return ``known`` plus the losses while domains of ``displacing`` are out. Raises :class:`Degenerate`."""
@@ -86,7 +86,7 @@ def add_displaced_losses(
         crowded_ratio = sum(_compute_shares(for_good, horizon_s)[1:])
         order = stream.child(source.name).permutation(count)
         for out in range(1, min(count, len(shares), _DEEPEST + 1)):
-            if shares[out] * injections <= NEGLIGIBLE * min(total.incidents.value, total.groups.value / table.groups):
+            if shares[out] * injections <= NEGLIGIBLE * min(total.incidents.value, total.groups.value / layout.groups):
                 break
             starts, length_s = range(min(count, _SETS)), absence.mean_s / out
             for start in starts:
@@ -95,12 +95,12 @@ def add_displaced_losses(
                 if state is None:
                     continue
                 own = stream.child(f"{source.name} {out} {start}")
-                is_missing = state.disks == table.disk_count
+                is_missing = state.disks == layout.device_count
                 if state.stays_crowded and out == 1:
                     # The replacement takes the pieces that are missing.
-                    crowded = np.where(is_missing, table.disks, state.disks)
+                    crowded = np.where(is_missing, layout.rows, state.disks)
                     found = _sum_losses(
-                        list(_estimate_by_missing(table, crowded, random, usual, estimator, own.child("crowded")))
+                        list(_estimate_by_missing(layout, crowded, random, usual, estimator, own.child("crowded")))
                     )
                     total += _weigh(found, crowded_ratio / len(starts), duration_ratio=0.5)
                     if not is_missing.any():
@@ -108,10 +108,10 @@ def add_displaced_losses(
                 disks, own_waits = state.disks, usual
                 if source.effect == "outage":
                     # What could not be copied is still where it was.
-                    disks = np.where(is_missing.any(axis=1, keepdims=True), table.disks, disks)
+                    disks = np.where(is_missing.any(axis=1, keepdims=True), layout.rows, disks)
                 elif state.is_full:
                     own_waits = replace(usual, quantiles_s=np.maximum(usual.quantiles_s, length_s / 2))
-                found = _sum_losses(list(_estimate_by_missing(table, disks, random, own_waits, estimator, own)))
+                found = _sum_losses(list(_estimate_by_missing(layout, disks, random, own_waits, estimator, own)))
                 if out > 1 and start == 0:
                     # If the term is negligible, one set of domains stands for all.
                     term = _weigh(found, shares[out], duration_ratio=length_s / horizon_s)
@@ -158,11 +158,11 @@ def _estimate_absence(source: Source, waits: Waits, number: int, horizon_s: floa
 
 
 def _estimate_by_missing(
-    table: PieceTable, disks: npt.NDArray[np.integer], sources: Sequence[Source], waits: Waits, estimator: Estimator,
+    layout: Layout, disks: npt.NDArray[np.integer], sources: Sequence[Source], waits: Waits, estimator: Estimator,
     stream: Stream,
 ) -> Iterator[Losses]:  # fmt: skip
     """Yield the losses within the horizon of the groups on ``disks``, by the number of pieces that they miss."""
-    scheme, is_there = table.scheme, disks < table.disk_count
+    scheme, is_there = layout.scheme, disks < layout.device_count
     missing = scheme.width - is_there.sum(axis=1)
     for count in np.unique(missing).tolist():
         rows = missing == count
@@ -171,16 +171,16 @@ def _estimate_by_missing(
             if count >= fatal:
                 continue
             rest = puncture(scheme, count, fatal) if count else scheme
-            part = PieceTable(rest, left, table.lengths[rows], table.disk_count, table.weight)
+            part = layout.select(rows, rest, left)
             own_waits = replace(waits, is_shared=waits.is_shared or rest.fewest_fatal == 1)
             found = estimator(part, sources, own_waits, stream.child(f"{count} of {fatal}"))
             together = found.groups.value / found.incidents.value if found.incidents.value else 1.0
             incidents = found.incidents * (1.0 if share >= 1 else 1 - portable_math.power(1 - share, max(together, 1.0)))
             # The pieces that were missing are lost too; one event may take several more.
             if count and found.groups.value:
-                taken = found.size_bytes.value / found.groups.value / part.mean_length * rest.width / rest.data_count
+                taken = found.size_bytes.value / found.groups.value / part.mean_piece_bytes * rest.width / rest.data_count
                 chunks = min(1.0, (count + taken) / scheme.width) * scheme.data_count
-                found = replace(found, size_bytes=found.groups * (chunks * part.mean_length))
+                found = replace(found, size_bytes=found.groups * (chunks * part.mean_piece_bytes))
             yield Losses(incidents, incidents, found.groups * share, found.size_bytes * share)
 
 

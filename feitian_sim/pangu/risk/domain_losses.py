@@ -32,13 +32,12 @@ class DomainRisk:
     expected_chunks: float
 
 
-def compute_domain_risk(layout: Layout, domain: npt.NDArray[np.integer], lost: int) -> DomainRisk:
-    """Return the risk when ``lost`` (1 or 2) domains with disks fail together; ``domain`` has one entry per server."""
-    names = np.unique(domain[layout.servers])
-    _, one_lost, two_lost = assess_domain_losses(
-        layout.rows, layout.scheme, np.searchsorted(names, domain), len(names), layout.weight
-    )
-    return one_lost if lost == 1 else two_lost
+def compute_rack_risks(layout: Layout) -> tuple[DomainRisk, DomainRisk]:
+    """Return the risks when one rack with disks fails, and when two do."""
+    racks = np.unique(layout.view.rack[layout.servers])
+    return assess_domain_losses(
+        layout.rows, layout.scheme, np.searchsorted(racks, layout.rack_of), len(racks), layout.weight
+    )[1:]
 
 
 def assess_domain_losses(

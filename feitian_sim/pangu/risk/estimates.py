@@ -6,6 +6,7 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel import Stream
 from feitian_sim.kernel.portable_math import sum_sequentially
 
 Floats = npt.NDArray[np.float64]
@@ -129,6 +130,13 @@ class Losses:
 
 class Degenerate(Exception):
     """A method is not applicable to this scenario; the message gives the reason."""
+
+
+def draw_columns(weights: Floats, stream: Stream) -> npt.NDArray[np.int64]:
+    """Draw one column index per row, with probability proportional to ``weights``."""
+    sums = np.cumsum(weights, axis=1)
+    picked: npt.NDArray[np.int64] = (sums < stream.uniforms(len(weights))[:, np.newaxis] * sums[:, -1:]).sum(axis=1)
+    return picked
 
 
 def compute_hazard(chance: Estimate, trials: float = 1) -> Estimate:

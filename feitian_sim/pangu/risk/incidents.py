@@ -1,11 +1,11 @@
 """Converts lost redundancy groups to data-loss incidents by counting how many groups are lost together.
 
-A sample is the loss of one group, drawn in proportion to its likelihood. If K groups are lost together, the sample counts
-as 1/K incidents (Karp and Luby, FOCS 1983). The relative error of this estimator does not grow as losses become rare.
+An *episode* is the failure events that destroy one group, drawn in proportion to its likelihood: a burst of
+:mod:`.sampler`, or a cycle of failures and repairs. If K groups are lost together, it counts as 1/K incidents.
 
 In a weighted table, a row that is lost with others stands for ``weight`` groups that are lost together. One that is lost
 alone may instead stand for groups on many different disks. How many real groups are lost with it is estimated from the
-number of episodes with one other row against those with none (Good and Turing; Shen, Chao and Lin, Ecology 2003).
+number of episodes with one other row against those with none (:mod:`.unseen`).
 That is exact if all episodes of a size endanger equally many groups. If they differ, it gives too few incidents (Chao,
 Biometrics 1987), so the upper end of the interval also allows for the differences that the episodes with two rows show.
 """
@@ -14,15 +14,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
-import numpy.typing as npt
 
 from feitian_sim.kernel import portable_math
 from feitian_sim.pangu.risk.estimates import Estimate, Floats
+from feitian_sim.pangu.risk.layout import SETS_AT_ONCE, Bits, Ints, Layout, count_by_set
 from feitian_sim.pangu.risk.sources import Source
-from feitian_sim.pangu.risk.table import SETS_AT_ONCE, Bits, PieceTable, count_by_set
+from feitian_sim.pangu.risk.unseen import compute_unseen_per_once
 from feitian_sim.pangu.risk.verdict import FEWEST_EFFECTIVE
 
-Ints = npt.NDArray[np.int64]
 #: A failure event: its source, and the members that failed.
 Injection = tuple[Source, Ints]
 #: Minimum and maximum number of samples. Above the minimum, sampling stops once this many pieces were scanned.
@@ -46,18 +45,18 @@ class Episode:
     batch_size: float = 1.0
 
 
-def estimate_incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Estimate:
+def estimate_incidents_per_group(layout: Layout, draw: Callable[[], Episode], precision: float) -> Estimate:
     """Estimate incidents per lost redundancy group as the mean of weight / K, for K groups lost together.
 
     Loss episodes are sampled until the relative standard error reaches ``precision`` or a sample limit is hit.
     """
     samples = np.zeros((0, 5))
     while True:
-        samples = np.concatenate([samples, _sample(table, [draw() for _ in range(SETS_AT_ONCE)])])
-        mean, count = _estimate_mean(samples, table.weight), len(samples)
-        is_expensive = count // SETS_AT_ONCE * table.disks.size >= _PIECES
+        samples = np.concatenate([samples, _sample(layout, [draw() for _ in range(SETS_AT_ONCE)])])
+        mean, count = _estimate_mean(samples, layout.weight), len(samples)
+        is_expensive = count // SETS_AT_ONCE * layout.rows.size >= _PIECES
         # A weighted table is cheap to scan, so sampling continues while the verdict would reject it.
-        is_thin = table.weight > 1 and 0 < mean.effective < FEWEST_EFFECTIVE and count < 8 * _MAXIMUM
+        is_thin = layout.weight > 1 and 0 < mean.effective < FEWEST_EFFECTIVE and count < 8 * _MAXIMUM
         if count >= _FEWEST and (is_expensive or (not is_thin and (mean.error_ratio <= precision or count >= _MAXIMUM))):
             # By the rule of three, 3 in n episodes may hold a second loss that no sample has shown; it halves the share.
             return mean.widen(1.5 / count)
@@ -75,7 +74,6 @@ def _estimate_mean(samples: Floats, weight: int) -> Estimate:
     # extrapolated to the episodes in which no row is lost (Rocchetti, Bunge and Böhning, Ann. Appl. Stat. 2011).
     dispersion = np.where(one > 0, np.maximum(2 * two * none / np.maximum(one * one, 1), 1.0), 1.0)
     waiting = np.clip(waiting[alone], 1e-6, 1.0)
-    spared = portable_math.exps(np.maximum(weight * portable_math.logs(np.maximum(1 - waiting, 1e-300)), -700.0))
     means = []
     # The ends of the 95 % interval of a Poisson count have square roots that differ from its own by 1.
     for shift, divisor in ((0, 1.0), (1, 1.0), (-1, dispersion)):
@@ -83,34 +81,33 @@ def _estimate_mean(samples: Floats, weight: int) -> Estimate:
         rate = np.clip(root * root / none / divisor, 1e-3 / weight, 30.0)
         corrected = shares.copy()
         # With this term the mean is that of Poisson(weight * rate) other groups, if the other rows are Poisson(rate).
-        exponents = rate * spared, np.maximum(rate * (1 - weight * waiting), -700.0)
-        corrected[alone] += np.subtract(*map(portable_math.exps, exponents)) / (weight * rate * waiting)
+        corrected[alone] += compute_unseen_per_once(rate, weight, waiting) / weight
         means.append(Estimate.from_samples(np.minimum(corrected, 1.0) * ratios, len(samples)))
     mean, low, high = means
     return mean * Estimate(1.0, min(1.0, low.value / mean.value), max(1.0, high.value / mean.value))
 
 
-def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
+def _sample(layout: Layout, episodes: Sequence[Episode]) -> Floats:
     """Count the groups that are lost together in each episode: float64[episodes, 5].
 
     The columns: the mean 1/K if all groups of a row share their disks, or 0 if data was lost earlier; the likelihood
     ratio; the other rows that are lost, or -1 if the failed disks alone do not destroy the episode's row; the probability
     that another group on its disks is lost with it; and the binary logarithm of the number of failed disks.
     """
-    earlier = mask_failed_disks(table, [episode.earlier for episode in episodes])
-    last = mask_failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
+    earlier = mask_failed_disks(layout, [episode.earlier for episode in episodes])
+    last = mask_failed_disks(layout, [() if episode.last is None else (episode.last,) for episode in episodes])
 
-    def count_losses(of: PieceTable, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
+    def count_losses(of: Layout, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
         before = of.scheme.mask_fatal(of.mask_missing(earlier, sets, groups))
         at_once = of.scheme.mask_fatal(of.mask_missing(last, sets, groups)) & ~before
         kinds = 3 * sets + np.where(before, 0, np.where(at_once, 1, 2))
         return np.bincount(kinds, weights, minlength=3 * len(episodes)).reshape(-1, 3).T.astype(np.float64)
 
-    rows, alike = table.distinct or (table, None)
-    if table.scheme.fewest_fatal > table.scheme.width - table.scheme.data_count:
+    rows, alike = layout.merged or (layout, None)
+    if layout.is_order_free:
         # Only the number of failed pieces matters, so all episodes are counted at once.
         lost = rows.find_endangered(earlier | last)
-        part = replace(rows, disks=rows.disks[hit := np.flatnonzero(lost)])
+        part = replace(rows, rows=rows.rows[hit := np.flatnonzero(lost)])
         before, at_once = (part.find_endangered(failed) for failed in (earlier, last))
         kinds = before, at_once & ~before, lost[hit] & ~before & ~at_once
         counts = np.array([count_by_set(bits, None if alike is None else alike[hit]) for bits in kinds], np.float64)
@@ -119,10 +116,10 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
         counts = count_losses(rows, sets, groups, None if alike is None else alike[groups])
     # An episode's own group is not one of the others.
     numbers, own = np.arange(len(episodes)), np.array([episode.group for episode in episodes])
-    is_lost = table.scheme.mask_fatal(table.mask_missing(earlier | last, numbers, own))
-    of_own = count_losses(table, numbers[is_lost], own[is_lost], None)
+    is_lost = layout.scheme.mask_fatal(layout.mask_missing(earlier | last, numbers, own))
+    of_own = count_losses(layout, numbers[is_lost], own[is_lost], None)
     others = np.where(is_lost, counts.sum(axis=0) - 1, -1)
-    counts = table.weight * counts - of_own
+    counts = layout.weight * counts - of_own
     shares = [_share_in_batches(episode, *map(int, row)) for episode, *row in zip(episodes, *counts, strict=True)]
     ratios, waiting = np.array([(episode.weight, episode.waiting) for episode in episodes]).T
     sizes = [size.bit_length() for size in count_by_set(earlier | last).tolist()]
@@ -154,7 +151,7 @@ def _share(waiting: float, before: int, certain: int, possible: int) -> float:
     return compute_no_loss_chance(before) * (1 - compute_no_loss_chance(possible + 1)) / ((possible + 1) * waiting)
 
 
-def mask_failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) -> Bits:
+def mask_failed_disks(layout: Layout, sets: Sequence[Sequence[Injection]]) -> Bits:
     """The failed disks of up to 64 sets of failure events, with a bit for each set."""
     by_source: dict[Source, Bits] = {}
     for number, injections in enumerate(sets):
@@ -163,7 +160,7 @@ def mask_failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) ->
                 # The last entry stays empty: it is that of disks without a member.
                 by_source[source] = np.zeros(len(source.domain) + 1, dtype=np.uint64)
             by_source[source][members] |= np.uint64(1 << number)
-    failed = np.zeros(table.disk_count, dtype=np.uint64)
+    failed = np.zeros(layout.device_count, dtype=np.uint64)
     for source, bits in by_source.items():
         failed |= bits[source.member]
     return failed

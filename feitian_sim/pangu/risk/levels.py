@@ -10,7 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers
+from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 from feitian_sim.pangu.risk.domain_losses import assess_domain_losses
 from feitian_sim.pangu.risk.hierarchy import Hierarchy, Limits, can_place, infer_domain_limits, number_domains
@@ -46,15 +46,6 @@ class Survival:
 
 
 @dataclass(frozen=True, slots=True)
-class Disks:
-    """All disks, server by server: the server and capacity of each, and the disk of each piece (as ``Layout.rows``)."""
-
-    server: Ints
-    capacity_bytes: Ints
-    rows: Servers
-
-
-@dataclass(frozen=True, slots=True)
 class Service:
     """What availability needs beside the data: the prepared policy and the fewest pieces of a write, and quorums.
 
@@ -67,15 +58,15 @@ class Service:
     custom_quorums: Mapping[str, Quorums] = field(default_factory=dict)
 
 
-def assess_levels(layout: Layout, disks: Disks, service: Service, *, active_pieces: int) -> list[Survival]:
-    """Return the levels that the cluster has, from the disks up.
+def assess_levels(layout: Layout, service: Service, *, active_pieces: int) -> list[Survival]:
+    """Return the levels that the cluster has, from the disks up. The ``layout`` is by disk.
 
     ``active_pieces``: the live pieces without which a group blocks its requests; 0 if groups never do.
     Zones are left out if there is only one, and power domains if each is a rack.
     """
     view = layout.view
-    present = np.flatnonzero(np.isin(disks.server, layout.servers))
-    server = disks.server[present]
+    present = np.flatnonzero(np.isin(layout.server_of, layout.servers))
+    server = layout.server_of[present]
     of_servers: dict[str, npt.NDArray[np.integer]] = {
         "zone": view.zone,
         "power_domain": view.power_domain,
@@ -90,10 +81,10 @@ def assess_levels(layout: Layout, disks: Disks, service: Service, *, active_piec
         count = int(domain.max()) + 1
         if (name == "zone" and count == 1) or (name == "power_domain" and count == domains["rack"].max() + 1):
             continue
-        of_rows = np.zeros(len(disks.server), dtype=np.int64)
+        of_rows = np.zeros(len(layout.server_of), dtype=np.int64)
         of_rows[present] = domain
         if (key := domain.tobytes()) not in counted:
-            counted[key] = assess_domain_losses(disks.rows, layout.scheme, of_rows, count, layout.weight)
+            counted[key] = assess_domain_losses(layout.rows, layout.scheme, of_rows, count, layout.weight)
         tolerated, one, _ = counted[key]
         tree = Hierarchy(domains, name)
         bounds = {
@@ -101,8 +92,8 @@ def assess_levels(layout: Layout, disks: Disks, service: Service, *, active_piec
             "writes": _count_write_safe_losses(tree, view, server, service, write_limits, tolerated + 1),
         }
         if active_pieces > layout.scheme.data_count:
-            blocking = Punctured(layout.replicas, layout.replicas - active_pieces)
-            bounds["reads"] = min(tolerated, assess_domain_losses(disks.rows, blocking, of_rows, count)[0])
+            blocking = Punctured(layout.scheme.width, layout.scheme.width - active_pieces)
+            bounds["reads"] = min(tolerated, assess_domain_losses(layout.rows, blocking, of_rows, count)[0])
         of_logs = []
         for role, members in service.quorums.items():
             # A member keeps its log on one disk of its machine.

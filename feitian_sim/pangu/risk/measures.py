@@ -1,4 +1,4 @@
-"""Measures of a layout: balance, movement when the cluster changes, and costs.
+"""Measures of a layout: balance, and movement when the cluster changes.
 
 *Balance*: how evenly the dataset is spread over servers, racks and power domains.
 
@@ -6,8 +6,6 @@
 policy that computes locations (CRUSH, rendezvous hashing), the same chunks are placed with the same random numbers before
 and after the change, and the results are compared. Where placements are stored, growth counts what a rebalancer must move
 until the servers are as even as the rule allows. Data on a removed server must move in any case.
-
-*Costs*: the price and the annual cost of the cluster, from the configured prices.
 """
 
 import math
@@ -16,8 +14,6 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.hardware.config import ClusterConfig, MachineConfig
-from feitian_sim.hardware.power.models import interpolate_watts
 from feitian_sim.pangu.placement.policy import mask_all_distinct
 from feitian_sim.pangu.risk.layout import Layout, split_into_blocks
 
@@ -51,7 +47,7 @@ def spread_over(
 
 def fill_ratio(layout: Layout) -> float:
     """Stored bytes, with all replicas or parities, over the raw capacity of the servers."""
-    return layout.weight * int(layout.used_bytes.sum()) / int(layout.view.capacity_bytes[layout.servers].sum())
+    return layout.weight * int(layout.used_bytes.sum()) / layout.raw_bytes
 
 
 def spread_of(ratios: npt.NDArray[np.float64]) -> Spread:
@@ -81,7 +77,7 @@ def measure_apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
 
 def count_spare_domains(layout: Layout, domain: npt.NDArray[np.int32], most: int = 1) -> int:
     """Return the number of failure domains beyond those that a chunk or stripe needs with ``most`` pieces in each."""
-    return len(np.unique(domain[layout.servers])) - math.ceil(layout.replicas / most)
+    return len(np.unique(domain[layout.servers])) - math.ceil(layout.scheme.width / most)
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,25 +124,3 @@ def compute_removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> f
     gone[removed] = True
     pieces = sum(int(np.count_nonzero(gone.take(layout.rows[block]))) for block in split_into_blocks(len(layout.rows)))
     return pieces / layout.rows.size if layout.chunks else 0.0
-
-
-_HOURS_PER_YEAR = 8766
-
-
-def compute_half_load_watts(machine: MachineConfig) -> float:
-    """Return the power in watts of a machine and its disks at 50 % CPU and disk utilization."""
-    disks = sum(group.count * interpolate_watts(group.config.watts, 0.5) for group in machine.disk_groups)
-    return interpolate_watts(machine.power.curve, 0.5) + disks
-
-
-def price_usd(cluster: ClusterConfig) -> float:
-    """Cost of all machines and disks (US dollars), each kind at its own price where it has one."""
-    return sum(kind.count * cluster.costs.price_machine(kind.bought) for kind in cluster.kinds)
-
-
-def estimate_usd_per_year(cluster: ClusterConfig) -> float:
-    """Annual cost of the cluster: machines and disks over their lifetime, and power at half load, with cooling."""
-    costs = cluster.costs
-    watts = sum(kind.count * compute_half_load_watts(kind.machine) for kind in cluster.kinds)
-    power = watts / 1000 * _HOURS_PER_YEAR * costs.power_usage_effectiveness * costs.kwh_usd
-    return price_usd(cluster) / costs.life_years + power

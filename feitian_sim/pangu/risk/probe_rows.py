@@ -14,7 +14,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.placement.policy import mask_all_distinct
-from feitian_sim.pangu.risk.table import Ints, PieceTable
+from feitian_sim.pangu.risk.layout import Ints, Layout
 
 #: Returns the rows that have a piece on a disk.
 ListRows = Callable[[int], npt.NDArray[np.integer]]
@@ -30,7 +30,7 @@ class ProbeRows:
 
 
 def refine_rows(
-    table: PieceTable, server_of: Ints, failed: Ints, group: int, level: int, count: int, stream: Stream, *,
+    layout: Layout, failed: Ints, group: int, level: int, count: int, stream: Stream, *,
     shares_disks: bool, list_rows: ListRows, rack_of: Ints | None = None, urgent_first: bool = False,
 ) -> ProbeRows:  # fmt: skip
     """Sample the real groups that miss ``level`` or more pieces if the disks ``failed`` fail, with row ``group``.
@@ -38,36 +38,37 @@ def refine_rows(
     If there are twice ``count`` or more, they get about ``count`` weighted rows. Up to ``count`` rows of less urgent
     groups compete with them. ``shares_disks``: whether the groups of a row really share their disks, as in a placement
     group. Otherwise they only share their servers, each of which chooses a disk. ``list_rows`` looks a disk up in an
-    index of ``table``, so that a probe does not scan all rows. ``rack_of``: that of each disk, if a group has at most one
-    piece in a rack, on any of its servers. ``urgent_first``: whether ``count`` urgent rows take all slots, so that the
-    others need no rows beside them.
+    index of ``layout``, so that a probe does not scan all rows. ``rack_of``: that of each disk, if a group has at most
+    one piece in a rack, on any of its servers. ``urgent_first``: whether ``count`` urgent rows take all slots, so that
+    the others need no rows beside them.
     """
-    is_failed = np.isin(np.arange(table.disk_count), failed)
-    hit, missing = _count_pieces(table, is_failed, list_rows)
+    server_of = layout.server_of
+    is_failed = np.isin(np.arange(layout.device_count), failed)
+    hit, missing = _count_pieces(layout, is_failed, list_rows)
     urgent = hit[missing >= level]
     lower = hit[missing < level]
     # Few rows share the failed disks, but many share their servers or racks, which gives the expected real groups.
     domain_of = server_of if rack_of is None else rack_of
     domains = np.unique(domain_of[failed])
-    is_apart = mask_all_distinct(server_of[table.disks[[group]]])[0]
+    is_apart = mask_all_distinct(server_of[layout.rows[[group]]])[0]
     borrows = not shares_disks and is_apart and len(domains) == level and (rack_of is not None or len(failed) == level)
     share = 1.0
     if borrows:
-        hit, in_domains = _count_pieces(table, np.isin(domain_of, domains), list_rows)
+        hit, in_domains = _count_pieces(layout, np.isin(domain_of, domains), list_rows)
         urgent = hit[in_domains == level]
-        urgent = urgent[mask_all_distinct(server_of[table.disks[urgent]])]
-        failed_pieces = np.bincount(domain_of[failed], table.pieces_on[failed])[domains]
-        share = math.prod((failed_pieces / np.bincount(domain_of, table.pieces_on)[domains]).tolist())
-    own = table.weight if shares_disks else 1
-    real = own + int(share * table.weight * (len(urgent) - 1) + stream.uniform())
+        urgent = urgent[mask_all_distinct(server_of[layout.rows[urgent]])]
+        failed_pieces = np.bincount(domain_of[failed], layout.pieces_on[failed])[domains]
+        share = math.prod((failed_pieces / np.bincount(domain_of, layout.pieces_on)[domains]).tolist())
+    own = layout.weight if shares_disks else 1
+    real = own + int(share * layout.weight * (len(urgent) - 1) + stream.uniform())
     weight = max(1, real // count)
     has_rivals = weight == 1 or not urgent_first
-    sizes = round(real / weight) - 1, min(count, len(lower) * table.weight // weight) * has_rivals
+    sizes = round(real / weight) - 1, min(count, len(lower) * layout.weight // weight) * has_rivals
     parts = (
         np.resize(rows[stream.permutation(len(rows))], size) for rows, size in zip((urgent, lower), sizes, strict=True)
     )
     origins = np.concatenate([[group], *parts])
-    disks = table.disks[origins].astype(np.int64)
+    disks = layout.rows[origins].astype(np.int64)
     if not shares_disks:
         servers, first = server_of[disks], np.searchsorted(server_of, server_of)[disks]
         # One turn for each row and server, so that the pieces of a group stay on distinct disks.
@@ -85,12 +86,12 @@ def refine_rows(
     return ProbeRows(origins[order], disks[order], weight)
 
 
-def _count_pieces(table: PieceTable, is_counted: npt.NDArray[np.bool_], list_rows: ListRows) -> tuple[Ints, Ints]:
+def _count_pieces(layout: Layout, is_counted: npt.NDArray[np.bool_], list_rows: ListRows) -> tuple[Ints, Ints]:
     """Return the ascending rows that have pieces on the disks that ``is_counted`` marks, and how many each has."""
-    is_hit = np.zeros(table.rows, dtype=np.bool_)
+    is_hit = np.zeros(len(layout.rows), dtype=np.bool_)
     for disk in np.flatnonzero(is_counted).tolist():
         is_hit[list_rows(disk)] = True
     rows = np.flatnonzero(is_hit)
     # Over short rows, this is several times faster than ``sum(axis=1)``.
-    counts: Ints = np.einsum("ij->i", is_counted.astype(np.int64).take(table.disks[rows]))
+    counts: Ints = np.einsum("ij->i", is_counted.astype(np.int64).take(layout.rows[rows]))
     return rows, counts

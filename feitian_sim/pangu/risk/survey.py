@@ -17,18 +17,17 @@ import numpy.typing as npt
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.config.cell import PanguConfig, SurveyConfig
-from feitian_sim.pangu.dataset import Dataset, assign_piece_disks, choose_disks, group_lengths, lay_out_dataset
+from feitian_sim.pangu.dataset import assign_piece_disks, choose_disks, lay_out_dataset
 from feitian_sim.pangu.facts.core import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
-from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.risk.bursts import BurstRisk, estimate_burst_risk
 from feitian_sim.pangu.risk.cuts import Cuts, estimate_cuts, extrapolate_risk
-from feitian_sim.pangu.risk.domain_losses import DomainRisk, assess_domain_losses
+from feitian_sim.pangu.risk.domain_losses import DomainRisk, compute_rack_risks
 from feitian_sim.pangu.risk.hierarchy import Floats, Hierarchy, find_move_limits, infer_domain_limits, number_domains
 from feitian_sim.pangu.risk.layout import Layout, count_distinct_rows
-from feitian_sim.pangu.risk.levels import Disks
 from feitian_sim.pangu.risk.measures import (
     Movement,
     Spread,
@@ -41,7 +40,6 @@ from feitian_sim.pangu.risk.measures import (
     spread_of,
     spread_over,
 )
-from feitian_sim.pangu.risk.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.pangu.risk.unseen import estimate_unseen
 
 
@@ -49,7 +47,7 @@ from feitian_sim.pangu.risk.unseen import estimate_unseen
 class Survey:
     """The measures of a layout, for its dataset at ``fill_ratio`` of ``raw_tb``. Ratios are fractions from 0 to 1.
 
-    What a design survives and how much it can hold is part of its assessment (``experiments/assessment``).
+    What a design survives and how much it can hold is part of its assessment (``experiments/planning``).
     """
 
     raw_tb: float
@@ -113,18 +111,18 @@ def survey(
     """
     disks = layout.view.disk_list
     if disk_bytes is None:
-        disk_bytes = layout.sum_stored_bytes(assign_disks(layout, policy).rows, len(disks.server)).astype(np.float64)
+        disk_bytes = assign_disks(layout, policy).used_bytes.astype(np.float64)
     widths = layout.scatter_widths
     server_bytes = np.bincount(disks.server, disk_bytes, layout.view.count)
     fills = disk_bytes / disks.capacity_bytes
     bursts = requested.list_failure_counts(len(layout.servers))
     cuts = []
     if layout.weight > 1:
-        cuts = estimate_cuts(layout, max((layout.replicas, *bursts)), sim.stream("pangu.survey", "cuts"))
+        cuts = estimate_cuts(layout, max((layout.scheme.width, *bursts)), sim.stream("pangu.survey", "cuts"))
     is_present = np.isin(disks.server, layout.servers)
-    one_rack_lost, two_racks_lost = _count_rack_losses(layout)
+    one_rack_lost, two_racks_lost = compute_rack_risks(layout)
     rule, per_rack = policy.rule, int(np.bincount(layout.view.rack[layout.servers]).max())
-    rack_limit = 1 if rule is None else min(rule.rack or layout.replicas, rule.machine * per_rack)
+    rack_limit = 1 if rule is None else min(rule.rack or layout.scheme.width, rule.machine * per_rack)
     return Survey(
         raw_tb=layout.raw_bytes / 1e12,
         chunks=layout.chunks,
@@ -147,61 +145,47 @@ def survey(
     )
 
 
-def _count_rack_losses(layout: Layout) -> tuple[DomainRisk, DomainRisk]:
-    """Return what the loss of one and of two racks with disks destroys."""
-    racks = np.unique(layout.view.rack[layout.servers])
-    rack_of_server = np.searchsorted(racks, layout.view.rack)
-    return assess_domain_losses(layout.rows, layout.scheme, rack_of_server, len(racks), layout.weight)[1:]
-
-
 def _count_sets(layout: Layout, policy: PlacementPolicy, cuts: Sequence[Cuts]) -> int:
     """Return the distinct sets of servers of all chunks or stripes; for weighted rows, exact only under fixed groups."""
-    seen = len(layout.codes if layout.code is None else layout.sets)
+    sets, counts = layout.copysets
+    seen = len(sets)
     if layout.weight == 1:
         return seen
     groups = getattr(policy, "copysets", None)
-    if groups is not None and groups.shape[1] == layout.replicas:
+    if groups is not None and groups.shape[1] == layout.scheme.width:
         listed = count_distinct_rows(np.sort(groups[groups.min(axis=1) >= 0], axis=1))[0]
-        if len(listed) >= seen and len(count_distinct_rows(np.concatenate([listed, layout.sets]))[0]) == len(listed):
+        if len(listed) >= seen and len(count_distinct_rows(np.concatenate([listed, sets]))[0]) == len(listed):
             return len(listed) - round((len(listed) - seen) * ((len(listed) - seen) / len(listed)) ** (layout.weight - 1))
-    if layout.code is None and not layout.shares_servers:
+    if layout.is_apart and not layout.scheme.is_code:
         unseen = sum(each.possible * (each.real_ratio - each.seen_ratio) for each in cuts)
     else:
-        members = len(layout.servers) + (layout.replicas - 1) * layout.shares_servers
-        possible = float(math.comb(members, layout.replicas))
+        members = len(layout.servers) + (layout.scheme.width - 1) * (not layout.is_apart)
+        possible = float(math.comb(members, layout.scheme.width))
         loads = layout.used_bytes.astype(np.float64)
-        unseen = estimate_unseen(layout.counted_sets[1], possible, layout.weight, loads, layout.replicas)
+        unseen = estimate_unseen(counts, possible, layout.weight, loads, layout.scheme.width)
     return min(seen + round(unseen), layout.weight * len(layout.rows))
 
 
 def _estimate_full_burst_risk(layout: Layout, failures: int, cuts: Sequence[Cuts], stream: Stream) -> BurstRisk:
     # Where the rows have under a tenth of every kind of cuts, their own risk adds little to the error of the result.
     is_rough = bool(cuts) and all(each.real_ratio > 10 * each.seen_ratio for each in cuts)
-    if layout.code is None:
-        risk = estimate_burst_risk(layout, failures, stream, is_rough=is_rough)
-    else:
-        risk = estimate_stripe_burst_risk(layout, layout.code, failures, stream, is_rough=is_rough)
+    risk = estimate_burst_risk(layout, failures, stream, is_rough=is_rough)
     return extrapolate_risk(risk, layout, cuts, stream)
 
 
-def assign_disks(layout: Layout, policy: PlacementPolicy, rows: Servers | None = None) -> Disks:
-    """Assign each piece to its disk, as the models do for preloaded data, unless ``rows`` has the disks."""
-    view = layout.view
-    if rows is None:
-        sizes = layout.lengths.astype(np.int64) if layout.code is None else group_lengths(layout.lengths, layout.code)
-        given = choose_disks(policy, view, layout.rows, sizes)
-        rows = assign_piece_disks(view, layout.rows, given, shares_servers=layout.shares_servers)
-    return Disks(view.disk_list.server, view.disk_list.capacity_bytes, rows)
+def assign_disks(layout: Layout, policy: PlacementPolicy) -> Layout:
+    """Return the layout by disk, with each piece on the disk that the models choose for preloaded data."""
+    given = choose_disks(policy, layout.view, layout.rows, layout.piece_bytes.astype(np.int64))
+    rows = assign_piece_disks(layout.view, layout.rows, given, shares_servers=not layout.is_apart)
+    return replace(layout, rows=rows, is_by_disk=True)
 
 
-def make_layout(
-    sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig
-) -> tuple[Layout, Dataset]:
+def make_layout(sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig) -> Layout:
     """Compute the replica placement that this simulation would start with. Raises ScenarioError."""
     dataset, rows = lay_out_dataset(sim, view, policy, config)
     if rows is None:
         rows = np.zeros((0, config.scheme.width), dtype=np.int32)
-    return Layout(view, rows, dataset.lengths, config.code, config.allocation_unit), dataset
+    return Layout.of_chunks(view, config.scheme, rows, dataset.lengths, config.allocation_unit)
 
 
 def _survey_growth(
@@ -228,7 +212,7 @@ def _survey_growth(
     present = np.flatnonzero(bigger.alive[listed.server])
     tree = Hierarchy(number_domains(bigger, listed.server[present]), "disk")
     shares = tree.share_evenly(
-        find_move_limits(policy, view, layout.replicas), layout.replicas, listed.capacity_bytes[present]
+        find_move_limits(policy, view, layout.scheme.width), layout.scheme.width, listed.capacity_bytes[present]
     )
     balanced = np.bincount(listed.server[present], shares, bigger.count)
     if policy.computes:
@@ -249,7 +233,7 @@ def measure_removal(layout: Layout, policy: PlacementPolicy, config: PanguConfig
     smaller = view.copy()
     smaller.alive[gone] = False
     optimum = compute_removal_optimum(layout, gone)
-    width = layout.replicas
+    width = layout.scheme.width
     rule = policy.rule or SpreadRule(rack=infer_domain_limits(policy, view, width).get("rack"))
     if rule.room(smaller, smaller.alive * smaller.disks, width) < width:
         # No legal place is left. The policy would misplace every chunk of the sample, one by one.

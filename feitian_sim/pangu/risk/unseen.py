@@ -14,6 +14,9 @@ Cases 2 and 3 model the number of occurrences of a set in the sample as a Poisso
 ``density * rate``. The *density* is the mean number of occurrences over all sets that the policy uses. The *rate* of a
 set is how likely the set is relative to the average set: a set of fuller members has a higher rate. So a set is unseen
 with the probability ``exp(-density * rate)``.
+
+:func:`compute_unseen_per_once` is the extrapolation by that model. It serves for sets of failures too, which
+:mod:`.sampler` and :mod:`.incidents` draw: such a set "occurs" once for each row that it destroys.
 """
 
 import math
@@ -21,14 +24,28 @@ import math
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel import Stream
+from feitian_sim.kernel import Stream, portable_math
+from feitian_sim.pangu.risk.estimates import Floats
 
-Floats = npt.NDArray[np.float64]
 #: More repeats than this many standard deviations above chance show that some sets are not used.
 _SIGNIFICANT_DEVIATIONS = 4.0
 #: The number of random sets whose rates represent the rates of all sets.
 _RATE_SAMPLE_SIZE = 1 << 13
 _BISECTION_STEPS = 24
+
+
+def compute_unseen_per_once(means: Floats, weight: int, exposed_ratios: Floats | None = None) -> Floats:
+    """Return the expected number of sets that only the whole dataset has, for each set that occurs once in the sample.
+
+    ``means``: how often such a set is expected to occur in the sample; positive. ``exposed_ratios``: the probability with
+    which each real occurrence counts, such as that of a group that still awaits its repair; by default 1.
+    """
+    exposed = np.ones(1) if exposed_ratios is None else exposed_ratios
+    spared = portable_math.exps(np.maximum(weight * portable_math.logs(np.maximum(1 - exposed, 1e-300)), -700.0))
+    # The probabilities that the sample and that the dataset lack the set, each over that of no occurrence in the sample.
+    not_in_sample = portable_math.exps(means * spared)
+    not_in_dataset = portable_math.exps(np.maximum(means * (1 - weight * exposed), -700.0))
+    return (not_in_sample - not_in_dataset) / (means * exposed)
 
 
 def estimate_unseen(counts: npt.NDArray[np.integer], possible: float, weight: int, loads: Floats, size: int) -> float:
@@ -63,7 +80,10 @@ def estimate_unseen(counts: npt.NDArray[np.integer], possible: float, weight: in
     # Case 3. Adding 1 keeps the ratio above 0 if no set occurs twice.
     twice_per_once = (np.count_nonzero(counts == 2) + 1) / seen_once_count
     density = _fit_density(rates, twice_per_once, min_density=density_if_all_used)
-    unseen_count = seen_once_count * _compute_unseen_per_once(rates, density, weight)
+    once_by_rate = rates * _compute_relative_absence(rates, density)
+    unseen_count = seen_once_count * float(
+        np.average(compute_unseen_per_once(density * rates, weight), weights=once_by_rate)
+    )
     return min(unseen_count, max(0.0, possible - len(counts)))
 
 
@@ -82,15 +102,6 @@ def _compute_relative_absence(rates: Floats, density: float) -> Floats:
     """
     relative_absence: Floats = np.exp(-density * (rates - rates.min()))
     return relative_absence
-
-
-def _compute_unseen_per_once(rates: Floats, density: float, weight: int) -> float:
-    """Return the expected number of unseen sets in the dataset for each set that occurs once in the sample."""
-    absent_from_sample = _compute_relative_absence(rates, density)
-    # The rest of the dataset is ``weight - 1`` times as large as the sample.
-    present_in_rest = -np.expm1(-(weight - 1) * density * rates)
-    once_in_sample = absent_from_sample * density * rates
-    return float((absent_from_sample * present_in_rest).sum() / once_in_sample.sum())
 
 
 def _fit_density(rates: Floats, twice_per_once: float, min_density: float) -> float:

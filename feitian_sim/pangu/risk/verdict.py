@@ -7,7 +7,6 @@ applicable closed form, from the other rare-event method, or from the plain simu
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.risk.config import Method
 from feitian_sim.pangu.risk.estimates import Estimate, Losses
 
@@ -27,20 +26,6 @@ class Finding:
     losses: Losses | None
     refused: str = ""
     left_out: str = ""
-
-
-def compute_markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is_serial: bool) -> float:
-    """Mean time to data loss of one redundancy group, from a Markov chain with exponential lifetimes and repairs.
-
-    Valid for redundancy schemes in which only the number of missing replicas or fragments matters.
-    """
-    total_s, step_s = 0.0, 0.0
-    for missing in range(scheme.fewest_fatal):
-        # The mean time from ``missing`` missing pieces to one more.
-        repairs = (min(missing, 1) if is_serial else missing) / repair_s
-        step_s = (1 + repairs * step_s) * lifetime_s / (scheme.width - missing)
-        total_s += step_s
-    return total_s
 
 
 def cross_check(

@@ -11,17 +11,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
 import numpy as np
-import numpy.typing as npt
 
 from feitian_sim.kernel import SECOND, Stream
 from feitian_sim.kernel.distributions import Constant
 from feitian_sim.pangu.risk.config import StatedRepair
-from feitian_sim.pangu.risk.estimates import Z
+from feitian_sim.pangu.risk.estimates import Degenerate, Floats, Z
+from feitian_sim.pangu.risk.layout import Ints, Layout
 from feitian_sim.pangu.risk.sources import EVEN, QUANTILES, TAILED, Source, compute_midpoints, draw_cells
-from feitian_sim.pangu.risk.table import PieceTable
-
-Ints = npt.NDArray[np.int64]
-Floats = npt.NDArray[np.float64]
 
 #: Fails disks at one instant, as an event of the source would, and repairs them. It is also given the group and the level
 #: that are probed, and a random stream. For each restored piece it returns the group, the pieces missing just before, and
@@ -105,6 +101,38 @@ class Waits:
         probe = later[stream.integer(len(later))]
         return np.count_nonzero(later == probe) / np.count_nonzero(probes == probe)
 
+    def estimate_busy_s(self, sources: Sequence[Source]) -> float:
+        """Return the time within the horizon in which repairs after the random failures of ``sources`` run."""
+        busy_s = 0.0
+        for source, quantiles, known_s in zip(sources, self.quantiles_s, self.known_s, strict=True):
+            if source.effect == "damage" or source.times_s or not np.isfinite(quantiles[0]).any():
+                continue
+            repaired = (
+                1.0
+                if source.effect == "loss" or source.down_s is None
+                else float(np.diff(TAILED)[source.down_s > known_s].sum())
+            )
+            injections = float(source.injections.sum()) * len(source.sizes) * repaired
+            # The last piece of a repair waits about twice as long as the mean one.
+            busy_s += injections * 2 * max(0.0, float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
+        return busy_s
+
+    def check_independence(self, sources: Sequence[Source]) -> None:
+        """Raise Degenerate if a failure at a fixed time meets the repair of another."""
+        injections: dict[tuple[float, str], float] = {}
+        for source, quantiles in zip(sources, self.quantiles_s, strict=True):
+            repaired_s, down_s = float(quantiles[0, -1]), math.inf if source.down_s is None else float(source.down_s[-1])
+            lasts_s = down_s if source.effect == "outage" else repaired_s + (0.0 if source.down_s is None else down_s)
+            for time_s in source.times_s:
+                injections[time_s, source.name] = max(lasts_s, injections.get((time_s, source.name), 0.0))
+        if all(source.effect == "outage" for source in sources if source.times_s):
+            return
+        end_s, before = -1.0, ""
+        for (time_s, name), lasts_s in sorted(injections.items()):
+            if time_s <= end_s:
+                raise Degenerate(f"{name} occurs at a fixed time while {before} is still being repaired")
+            end_s, before = time_s + lasts_s, name
+
 
 def build_stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float) -> Waits:
     """Build the repair wait distributions from a configured repair time.
@@ -127,7 +155,7 @@ def identify_probes(source: Source) -> tuple[str, bytes, bytes, float]:
 
 
 def measure_waits(
-    table: PieceTable,
+    layout: Layout,
     sources: Sequence[Source],
     probe: Probe,
     scrub_s: float,
@@ -151,7 +179,7 @@ def measure_waits(
         if taken == 1 and list_repairs is not None and (repairs := list_repairs(source)):
             return _pool_repairs(repairs)
         return _measure_quantiles(
-            table,
+            layout,
             source,
             taken,
             level,
@@ -162,7 +190,7 @@ def measure_waits(
             stream=stream.child(f"{source.name} {level}"),
         )
 
-    levels = max(1, table.scheme.width - table.scheme.data_count)
+    levels = max(1, layout.scheme.width - layout.scheme.data_count)
     quantiles = np.empty((len(sources), levels, QUANTILES))
     probes = np.zeros(quantiles.shape, dtype=np.int64)
     known, errors = np.full(len(sources), math.inf), np.zeros((len(sources), levels))
@@ -189,7 +217,7 @@ def measure_waits(
             else:
                 quantiles[number, level - 1], probes[number, level - 1], errors[number, level - 1] = found
         known[number] = quantiles[number, :, 0].min()
-    worst = errors.max(axis=0, initial=0.0)[: table.scheme.fewest_fatal - 1]
+    worst = errors.max(axis=0, initial=0.0)[: layout.scheme.fewest_fatal - 1]
     return Waits(quantiles, known, uncertainty=Z * math.sqrt(float((worst * worst).sum())), probes=probes)
 
 
@@ -203,7 +231,7 @@ def _pool_repairs(repairs: Sequence[tuple[float, Floats]]) -> tuple[Floats, Ints
 
 
 def _measure_quantiles(
-    table: PieceTable,
+    layout: Layout,
     source: Source,
     taken: int,
     level: int,
@@ -221,8 +249,8 @@ def _measure_quantiles(
     probes: list[Floats] = []
     pieces, error = 0, math.inf
     large_rows, max_pieces = (_LARGE_ROWS, _ROUGH_PIECES) if precision >= _ERROR_OF_ALIKE else (_HUGE_ROWS, _PIECES)
-    for group in table.draw_groups(stream, 1024).tolist():
-        failed = _inject(table, source, group, taken, stream)
+    for group in layout.draw_groups(stream, 1024).tolist():
+        failed = _inject(layout, source, group, taken, stream)
         if failed is None:
             continue
         groups, missing, waits_s = probe(failed, source, group, level, stream)
@@ -250,19 +278,19 @@ def _measure_quantiles(
     return pooled_s[kept], kept // QUANTILES, min(error, 1.0)
 
 
-def _inject(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
+def _inject(layout: Layout, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
     """Pick disks to fail so that redundancy group ``group`` loses ``level`` fragments but stays readable.
 
     Return None if the random choice does not meet these conditions.
     """
-    members = source.member[table.disks[group]]
+    members = source.member[layout.rows[group]]
     order = members[stream.permutation(len(members))]
     hit = np.unique(order[:level])
     if np.unique(members, return_counts=True)[1].min() > 1:
         # Every member holds several pieces, so fewer members than pieces are needed.
         hit = next(some for n in range(1, level + 1) if np.isin(members, some := np.unique(order[:n])).sum() >= level)
     is_hit = np.isin(members, hit)
-    if hit[0] < 0 or is_hit.sum() != level or table.scheme.is_fatal(sum(1 << int(at) for at in np.flatnonzero(is_hit))):
+    if hit[0] < 0 or is_hit.sum() != level or layout.scheme.is_fatal(sum(1 << int(at) for at in np.flatnonzero(is_hit))):
         return None
     spared = members[~is_hit & (members >= 0)]
     domains = source.domain[hit]

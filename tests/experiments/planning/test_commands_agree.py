@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.planning.capacity.prices import estimate_usd_per_year
 from feitian_sim.experiments.planning.table.table import read_table
-from feitian_sim.pangu.risk.measures import estimate_usd_per_year
 from feitian_sim.scenario import load
 
 SURVIVAL = {"design.tolerated_machines_count", "design.tolerated_available_machines_count"}

@@ -28,11 +28,12 @@ from feitian_sim.experiments.planning.risk.risks import (
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.policy import mask_all_distinct
 from feitian_sim.pangu.redundancy import Replication, parse_redundancy
-from feitian_sim.pangu.risk.outage import estimate_loss_chance
-from feitian_sim.pangu.risk.table import PieceTable, pack_masks
+from feitian_sim.pangu.risk.bursts import estimate_outage
+from feitian_sim.pangu.risk.layout import pack_masks
 from feitian_sim.pangu.risk.waits import measure_waits
 from feitian_sim.scenario import load_text
 from tests.support.design_tables import create_risk
+from tests.support.piece_layouts import create_layout
 
 ALL = "target: {role: pangu.chunkserver, mode: all}"
 CELL = """\
@@ -80,8 +81,8 @@ def test_an_outage_has_the_chance_of_all_sets_of_lost_machines(name: str):
         for is_lost in product((False, True), repeat=9)
         if scheme.mask_fatal(pack_masks(np.array(is_lost)[machines])).any()
     )
-    table = PieceTable(scheme, machines, np.ones(12, dtype=np.int64), 9)
-    assert estimate_loss_chance(table, 0.05, 0.02, Stream(1)).value == pytest.approx(exact, rel=0.07)
+    table = create_layout(scheme, machines, 9)
+    assert estimate_outage(table, 0.05, 0.02, Stream(1))[0].value == pytest.approx(exact, rel=0.07)
 
 
 @pytest.mark.slow
@@ -92,7 +93,7 @@ def test_a_sample_of_the_rows_gives_the_outage_of_all(copysets: int):
     if copysets:
         machines[20_000:] = machines[np.arange(180_000) % copysets]
     whole, sample = (
-        estimate_loss_chance(PieceTable(Replication(3), machines[::step], np.ones(1), 150, step), 0.01, 0.1, Stream(1))
+        estimate_outage(create_layout(Replication(3), machines[::step], 150, step), 0.01, 0.1, Stream(1))[0]
         for step in (1, 50)
     )
     assert sample.value == pytest.approx(whole.value, rel=0.3)
@@ -104,9 +105,9 @@ def test_random_placement_of_much_data_loses_some_in_every_large_outage(name: st
     """Each row stands for so many that every set of machines holds data: only the number of lost machines counts."""
     scheme = parse_redundancy(name)
     machines = np.random.default_rng(1).integers(0, machine_count, (60_000, scheme.width))
-    table = PieceTable(scheme, machines[mask_all_distinct(machines)], np.ones(1), machine_count, 10**6)
+    table = create_layout(scheme, machines[mask_all_distinct(machines)], machine_count, 10**6)
     exact = binom.sf(scheme.fewest_fatal - 1, machine_count, 0.01)
-    assert estimate_loss_chance(table, 0.01, 0.1, Stream(1)).value == pytest.approx(exact, rel=0.15)
+    assert estimate_outage(table, 0.01, 0.1, Stream(1))[0].value == pytest.approx(exact, rel=0.15)
 
 
 @pytest.mark.slow
@@ -296,5 +297,5 @@ def test_probes_that_agree_do_not_hide_a_wait_for_the_replacement() -> None:
     def probe(_disks, _source, group, level, _stream):
         return np.array([group]), np.array([level]), np.array([next(waits_s)])
 
-    waits = measure_waits(estimator.table, estimator.faults.sources, probe, math.inf, Stream(1), has_fixed_targets=True)
+    waits = measure_waits(estimator.layout, estimator.faults.sources, probe, math.inf, Stream(1), has_fixed_targets=True)
     assert waits.quantiles_s[0, 0].mean() == pytest.approx(101, rel=0.05)

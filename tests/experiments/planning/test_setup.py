@@ -4,12 +4,12 @@ from pathlib import Path
 
 import pytest
 
+from feitian_sim.experiments.planning.capacity.prices import price_usd
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.setup import describe_setup
 from feitian_sim.experiments.planning.model import Clients, Missing, Utilisation
 from feitian_sim.experiments.planning.repairs.clients import measure_clients
 from feitian_sim.experiments.planning.repairs.utilisation import measure_worst_utilisation
-from feitian_sim.pangu.risk.measures import price_usd
 from feitian_sim.scenario import Loaded, load, load_text
 from tests.support.design_tables import ASSUMPTIONS
 

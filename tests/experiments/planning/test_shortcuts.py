@@ -172,8 +172,8 @@ def test_one_large_probe_suffices_only_for_failures_that_are_alike(
         return np.full(10_000, group), np.full(10_000, level), np.ones(10_000)
 
     sources = estimator.faults.sources
-    alike_levels = estimator._count_alike_levels()
-    measure_waits(estimator.table, sources, probe, math.inf, Stream(1), precision, alike_levels=alike_levels)
+    alike_levels = estimator.prober._count_alike_levels()
+    measure_waits(estimator.layout, sources, probe, math.inf, Stream(1), precision, alike_levels=alike_levels)
     assert [levels.count(1), levels.count(2)] == probe_counts
 
 

@@ -7,7 +7,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.planning.risk.estimator import LossEstimator, run_figures
+from feitian_sim.experiments.planning.risk.diagnosis import compute_run_figures
+from feitian_sim.experiments.planning.risk.estimator import LossEstimator
 from feitian_sim.experiments.planning.risk.figures import compute_loss_figures
 from feitian_sim.pangu.batched.facts import Unavailable
 from feitian_sim.scenario import Loaded
@@ -188,4 +189,4 @@ def test_repair_between_zones_has_its_price():
     zones = {"count": 3, "transfer_gb_usd": 0.05}
     study = LossEstimator(loaded({**ZONES, "zones": zones}, "replicas-3", disks, runs=2))
     lost_bytes = int(study.runs.layout.used_bytes[[0, 4, 8]].sum())
-    assert run_figures(study)["durability.cross_zone_usd"].value == pytest.approx(lost_bytes / 1e9 * 0.05)
+    assert compute_run_figures(study)["durability.cross_zone_usd"].value == pytest.approx(lost_bytes / 1e9 * 0.05)

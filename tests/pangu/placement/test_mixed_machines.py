@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
+from feitian_sim.experiments.planning.capacity.prices import estimate_usd_per_year
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.kernel.units import TB
@@ -13,7 +14,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.risk.measures import Movement, estimate_usd_per_year
+from feitian_sim.pangu.risk.measures import Movement
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import survey_of
 

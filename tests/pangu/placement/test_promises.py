@@ -92,7 +92,7 @@ def find_broken_promises(kind: str, shape: Shape, redundancy: str, seed: int) ->
     promise = read_promises()[kind][scheme.is_code]
     try:
         policy = with_spread(create_placement_policy(kind), config, view, scheme)
-        layout, _ = make_layout(Simulation(seed=seed), view, policy, config)
+        layout = make_layout(Simulation(seed=seed), view, policy, config)
     except ScenarioError as error:
         is_documented = promise == "One" and len(shape.rack_sizes) < scheme.width
         return [] if is_documented else [f"is rejected: {error}"]

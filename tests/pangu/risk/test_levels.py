@@ -22,7 +22,6 @@ from feitian_sim.pangu.risk.domain_losses import assess_domain_losses
 from feitian_sim.pangu.risk.hierarchy import Hierarchy
 from feitian_sim.pangu.risk.layout import Layout
 from feitian_sim.pangu.risk.measures import compute_moved_ratio
-from feitian_sim.pangu.risk.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import compute_usable_tb, find_outcome, find_room, list_losses, list_survival, survey_of
@@ -70,12 +69,12 @@ def test_bursts_with_several_pieces_on_a_server(name: str, is_counted: bool, mon
     code = parse_redundancy(name)
     view = ClusterView(list(map(str, range(11))), RACK, RACK, [10**9] * 11, zone=ZONE)
     view.alive[:] = True
-    layout = Layout(view, _rows(code, 5, 1), np.ones(5 * code.data_count, dtype=np.int64), code)
+    layout = Layout(view, code, _rows(code, 5, 1), np.ones((5, code.data_count), dtype=np.int64))
     if not is_counted:
         monkeypatch.setattr(bursts, "_ALL_BURSTS", 0)
     for failures in (1, 2, 3, 5, 11):
         lost = _lost(code, layout.rows, np.arange(11), failures)
-        risk = estimate_stripe_burst_risk(layout, code, failures, Simulation(seed=1).stream("test"))
+        risk = bursts.estimate_burst_risk(layout, failures, Simulation(seed=1).stream("test"))
         expected = pytest.approx(((lost > 0).mean(), lost.mean()), rel=1e-9 if is_counted else 0.04)
         assert (risk.any_loss_ratio, risk.expected_chunks) == expected
 

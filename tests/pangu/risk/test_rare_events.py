@@ -12,10 +12,12 @@ from feitian_sim.pangu.risk.config import DurabilityConfig, StatedRepair
 from feitian_sim.pangu.risk.counting import estimate_by_counting
 from feitian_sim.pangu.risk.cycles import estimate_by_biasing
 from feitian_sim.pangu.risk.estimates import Degenerate, Estimate, Losses
+from feitian_sim.pangu.risk.layout import Layout
+from feitian_sim.pangu.risk.markov import compute_markov_mttdl_s
 from feitian_sim.pangu.risk.sources import BINS, EVEN, QUANTILES, Source, compute_midpoints
-from feitian_sim.pangu.risk.table import PieceTable
-from feitian_sim.pangu.risk.verdict import Finding, choose_best, compute_markov_mttdl_s, cross_check
+from feitian_sim.pangu.risk.verdict import Finding, choose_best, cross_check
 from feitian_sim.pangu.risk.waits import Waits, build_stated_waits
+from tests.support.piece_layouts import create_layout
 
 HOUR, YEAR = 3600.0, 31_557_600.0
 HORIZON_S = 100 * YEAR
@@ -26,11 +28,11 @@ def stream(name: str = ""):
     return Simulation(seed=7).stream("test", name)
 
 
-def table_of(scheme: str, disks: int, groups: int, copies: int = 1) -> PieceTable:
+def table_of(scheme: str, disks: int, groups: int, copies: int = 1) -> Layout:
     """Groups on random disks; ``copies`` of them on each set of disks."""
     code = parse_redundancy(scheme)
     rows = np.argsort(stream("table").uniforms(groups * disks).reshape(groups, disks), axis=1)[:, : code.width]
-    return PieceTable(code, np.repeat(rows, copies, axis=0), np.full(groups * copies, 1000), disks)
+    return create_layout(code, np.repeat(rows, copies, axis=0), disks)
 
 
 def each_disk(disks: int, per_year: float, effect="loss", **more) -> Source:
@@ -79,7 +81,7 @@ def test_the_chain_is_the_textbook_formula():
 @pytest.mark.parametrize("scheme", ["replicas-2", "replicas-3", "rs-8-4"])
 def test_both_methods_give_the_markov_chain(scheme: str, order: str):
     table = table_of(scheme, parse_redundancy(scheme).width, 1)
-    sources = [each_disk(table.disk_count, 0.1)]
+    sources = [each_disk(table.device_count, 0.1)]
     exact = HORIZON_S / compute_markov_mttdl_s(table.scheme, 10 * YEAR, 6 * HOUR, is_serial=order == "serial")
     for losses in both(table, sources, stated(sources, {"kind": "exponential", "mean": "6h"}, order)):
         assert_near(losses.incidents, exact)
@@ -153,7 +155,7 @@ def test_a_burst_loses_what_trying_every_burst_shows(scheme: str, taken: int, me
     table, source = table_of(scheme, 16, 12, copies=2), burst(16, taken, members_of)
     lost = []
     for members in combinations(range(16 // members_of), taken):
-        masks = [mask_of(np.flatnonzero(row).tolist()) for row in np.isin(source.member[table.disks], members)]
+        masks = [mask_of(np.flatnonzero(row).tolist()) for row in np.isin(source.member[table.rows], members)]
         lost.append(table.scheme.count_lost(np.array(masks)).astype(int))
     chunks = np.array(lost)
     for losses in both(table, [source], stated([source])):
@@ -237,7 +239,7 @@ def test_incidents_late_in_a_repair_are_sampled_as_precisely_as_stated() -> None
     repair_s = 10 * HOUR
     per_year = 0.02
     rows = np.repeat(list(combinations(range(disk_count), 3)), 1000, axis=0)
-    table = PieceTable(parse_redundancy("replicas-3"), rows, np.full(len(rows), 1000), disk_count)
+    table = create_layout(parse_redundancy("replicas-3"), rows, disk_count)
     sources = [each_disk(disk_count, per_year)]
     waits = Waits(np.tile(repair_s * compute_midpoints(EVEN), (1, 2, 1)), np.zeros(1))
     config = DurabilityConfig(precision=0.1)

@@ -12,9 +12,9 @@ from feitian_sim.pangu.placement import POLICIES, create_placement_policy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import mask_of
-from feitian_sim.pangu.risk.domain_losses import compute_domain_risk
+from feitian_sim.pangu.risk.bursts import estimate_burst_risk
+from feitian_sim.pangu.risk.domain_losses import compute_rack_risks
 from feitian_sim.pangu.risk.layout import Layout
-from feitian_sim.pangu.risk.stripe_losses import estimate_stripe_burst_risk
 from feitian_sim.pangu.risk.survey import make_layout
 from feitian_sim.scenario import load
 
@@ -27,12 +27,11 @@ def _layout(code: str, placement: str | dict[str, object], racks: int, per_rack:
     view.alive[:] = True
     config = PanguConfig.model_validate({"redundancy": code, "dataset": {"bytes": f"{64 * chunks}MiB"}})
     policy = with_spread(create_placement_policy(placement), config, view, config.scheme)
-    return make_layout(Simulation(seed=3), view, policy, config)[0]
+    return make_layout(Simulation(seed=3), view, policy, config)
 
 
 def _lost_chunks(layout: Layout, failed: set[int]) -> int:
-    code = layout.code
-    assert code is not None
+    code = layout.scheme
     masks = [mask_of(piece for piece, server in enumerate(row) if server in failed) for row in layout.rows.tolist()]
     return sum(
         mask >> piece & 1 and code.reads(piece, mask) is None for mask in masks for piece in range(code.data_count)
@@ -66,9 +65,8 @@ def test_a_window_that_is_narrower_than_a_stripe_is_rejected() -> None:
 def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: int, monkeypatch) -> None:
     monkeypatch.setattr("feitian_sim.pangu.risk.bursts._ALL_BURSTS", 0)
     layout = _layout(code, "random", 8, 2, 24)
-    assert layout.code is not None
     lost = np.array([_lost_chunks(layout, set(burst)) for burst in combinations(range(16), failures)])
-    risk = estimate_stripe_burst_risk(layout, layout.code, failures, Simulation(seed=1).stream("test"))
+    risk = estimate_burst_risk(layout, failures, Simulation(seed=1).stream("test"))
     assert risk.expected_chunks == pytest.approx(lost.mean())
     # Three standard errors: the interval is of two.
     assert abs(risk.any_loss_ratio - (lost > 0).mean()) <= 1.5 * (risk.high - risk.low) / 2 + 1e-12
@@ -78,13 +76,12 @@ def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: 
 @pytest.mark.parametrize("racks_lost", [1, 2])
 def test_the_risk_of_lost_racks_is_that_of_all_racks_counted(code: str, racks_lost: int) -> None:
     layout = _layout(code, "random", 9, 5, 48)
-    assert layout.code is not None
     rack = layout.view.rack
     lost = [
         _lost_chunks(layout, set(np.flatnonzero(np.isin(rack, combination))))
         for combination in combinations(range(9), racks_lost)
     ]
-    risk = compute_domain_risk(layout, rack, racks_lost)
+    risk = compute_rack_risks(layout)[racks_lost - 1]
     assert 0 < risk.any_loss_ratio == np.count_nonzero(lost) / comb(9, racks_lost) < 1
     assert risk.expected_chunks == pytest.approx(np.mean(lost))
 

@@ -9,19 +9,21 @@ from itertools import combinations
 import numpy as np
 import pytest
 
+from feitian_sim.experiments.planning.capacity.prices import estimate_usd_per_year
 from feitian_sim.experiments.results.statistics import compute_wilson_interval
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.pangu.placement import create_placement_policy
+from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.pangu.risk import sampler
 from feitian_sim.pangu.risk.bursts import compute_subset_probability, estimate_burst_risk
-from feitian_sim.pangu.risk.domain_losses import compute_domain_risk
+from feitian_sim.pangu.risk.domain_losses import compute_rack_risks
 from feitian_sim.pangu.risk.layout import Layout
 from feitian_sim.pangu.risk.measures import (
     Movement,
     compute_growth_optimum,
     compute_moved_ratio,
     count_spare_domains,
-    estimate_usd_per_year,
     measure_apart_ratio,
     spread_over,
 )
@@ -40,11 +42,16 @@ def layout(kind: str | dict, racks: list[int], chunks: int, size_bytes: int = 1)
     policy = create_placement_policy(kind)
     policy.prepare(view, 3, stream("prepare"))
     lengths = np.full(chunks, size_bytes, dtype=np.int64)
-    return Layout(view, policy.place_many(view, chunks, 3, stream("place"), lengths), lengths)
+    return Layout.of_chunks(view, Replication(3), policy.place_many(view, chunks, 3, stream("place"), lengths), lengths)
 
 
 def of_sets(sets: list[tuple[int, ...]], servers: int) -> Layout:
-    return Layout(cluster([1] * servers), np.array(sets, dtype=np.int32), np.ones(len(sets), dtype=np.int64))
+    return Layout.of_chunks(
+        cluster([1] * servers),
+        Replication(len(sets[0])),
+        np.array(sets, dtype=np.int32),
+        np.ones(len(sets), dtype=np.int64),
+    )
 
 
 @pytest.mark.parametrize(("servers", "replicas", "sets"), [(9, 3, 12), (8, 2, 9), (9, 3, 1), (8, 4, 20), (7, 1, 3)])
@@ -98,11 +105,11 @@ def test_copysets_against_the_exact_form_over_permutations(width: int, failures:
     exact = 1 - (p0 / total) ** permutations
     made = layout({"kind": "copyset", "scatter_width": width}, [1] * servers, 60 * groups * permutations)
     # Two permutations may have a group in common.
-    assert len(made.codes) == pytest.approx(groups * permutations, rel=2e-3)
+    assert len(made.copysets[0]) == pytest.approx(groups * permutations, rel=2e-3)
     found = estimate_burst_risk(made, failures, stream())
     assert found.any_loss_ratio == pytest.approx(exact, rel=0.02)
     assert found.expected_chunks == pytest.approx(made.chunks * compute_subset_probability(servers, failures, 3))
-    per_set = made.chunks / len(made.codes)
+    per_set = made.chunks / len(made.copysets[0])
     assert found.chunks_per_incident == pytest.approx(per_set, rel=0.05)
 
 
@@ -114,7 +121,7 @@ def test_random_placement_against_its_closed_forms(servers: int, failures: int, 
     made = layout("random", [1] * servers, chunks)
     possible = math.comb(servers, 3)
     distinct = possible * -math.expm1(chunks * math.log1p(-1 / possible))
-    assert len(made.codes) == pytest.approx(distinct, abs=4 * math.sqrt(chunks**2 / possible + 1))
+    assert len(made.copysets[0]) == pytest.approx(distinct, abs=4 * math.sqrt(chunks**2 / possible + 1))
     assert np.mean(made.scatter_widths) == pytest.approx(
         (servers - 1) * (1 - (1 - 2 / (servers - 1)) ** (3 * chunks / servers)), rel=1e-3
     )
@@ -124,30 +131,36 @@ def test_random_placement_against_its_closed_forms(servers: int, failures: int, 
 
 
 @pytest.mark.slow
-def test_both_ways_to_look_for_lost_sets_agree():
-    from feitian_sim.pangu.risk import bursts
+def test_both_ways_to_look_for_lost_sets_agree(monkeypatch):
+    sets = layout("random", [4] * 30, 40_000).distinct[0]
+    bursts = sampler.Bursts(np.arange(120), sampler.create_fixed_size(120, 12), is_apart=True)
+    rows, is_failed = sampler.BurstSampler(sets, bursts, stream()).draw(np.full(64, 12))
+    assert (is_failed.sum(axis=1) == 12).all()
+    pairs = set(zip(*np.nonzero(is_failed[:, sets.rows].all(axis=2)), strict=True))
+    assert pairs >= set(enumerate(rows))
+    for lookup_rows in (0, 10**6):
+        monkeypatch.setattr(sampler, "_LOOKUP_ROWS", lookup_rows)
+        assert sorted(zip(*sampler._find_destroyed(sets, is_failed, bursts), strict=True)) == sorted(pairs)
 
-    made = layout("random", [4] * 30, 40_000)
-    drawn = bursts._draw_bursts(made, 12, stream(), made.sets[:128])
-    slow = [sum(set(row) <= set(burst) for row in made.sets.tolist()) for burst in drawn[:16].tolist()]
-    by_sets = np.concatenate([bursts._count_by_scan(made, drawn[:64]), bursts._count_by_scan(made, drawn[64:])])
-    assert by_sets[:16].tolist() == slow
-    assert by_sets.tolist() == [bursts._count_by_lookup(made, burst) for burst in drawn]
-    assert by_sets.min() >= 1
+
+def test_replicas_that_share_a_server_are_lost_with_fewer_servers():
+    """By hand: one of the C(5, 2) = 10 bursts of two servers takes all three replicas."""
+    found = estimate_burst_risk(of_sets([(0, 0, 1)], 5), 2, stream())
+    assert (found.any_loss_ratio, found.expected_chunks) == pytest.approx((0.1, 0.1))
 
 
 def test_racks_against_closed_forms():
     chunks, racks, each = 200_000, 25, 40
     spread = layout("rack-spread", [each] * racks, chunks)
     for lost in (1, 2):
-        assert compute_domain_risk(spread, spread.view.rack, lost).any_loss_ratio == 0
+        assert compute_rack_risks(spread)[lost - 1].any_loss_ratio == 0
     hdfs = layout("hdfs", [each] * racks, chunks)
-    two = compute_domain_risk(hdfs, hdfs.view.rack, 2)
-    assert compute_domain_risk(hdfs, hdfs.view.rack, 1).any_loss_ratio == 0
+    two = compute_rack_risks(hdfs)[1]
+    assert compute_rack_risks(hdfs)[0].any_loss_ratio == 0
     assert two.any_loss_ratio == 1
     assert two.expected_chunks == pytest.approx(chunks / math.comb(racks, 2))
     oblivious = layout("random", [each] * racks, chunks)
-    one = compute_domain_risk(oblivious, oblivious.view.rack, 1)
+    one = compute_rack_risks(oblivious)[0]
     mean = chunks * math.comb(each, 3) / math.comb(racks * each, 3)
     assert one.expected_chunks == pytest.approx(mean, abs=3 * math.sqrt(mean / racks))
     on_three = math.comb(racks, 3) * each**3 / math.comb(racks * each, 3)
@@ -158,13 +171,13 @@ def test_racks_against_closed_forms():
 def test_two_racks_by_enumeration():
     draws = np.random.default_rng(3)
     rows = np.array([draws.choice(12, 3, replace=False) for _ in range(9)])
-    few = Layout(cluster([3, 3, 3, 3]), rows.astype(np.int32), np.ones(9, dtype=np.int64))
+    few = Layout.of_chunks(cluster([3, 3, 3, 3]), Replication(3), rows.astype(np.int32), np.ones(9, dtype=np.int64))
     for lost in (1, 2):
         hits = [
             [all(server // 3 in racks for server in row) for row in rows.tolist()]
             for racks in combinations(range(4), lost)
         ]
-        found = compute_domain_risk(few, few.view.rack, lost)
+        found = compute_rack_risks(few)[lost - 1]
         assert found.any_loss_ratio == pytest.approx(np.mean([any(row) for row in hits]))
         assert found.expected_chunks == pytest.approx(np.mean([sum(row) for row in hits]))
 

@@ -9,12 +9,12 @@ them as the data grows (:meth:`.Design.forget_listed_fills`).
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from feitian_sim.experiments.planning.capacity.prices import estimate_usd_per_year
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.unit_losses import Fill
 from feitian_sim.experiments.planning.model import Missing, RepairOutcome, Room
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.placement.policy import DISKS_FULL
-from feitian_sim.pangu.risk.measures import estimate_usd_per_year
 from feitian_sim.scenario.design_rows import LEVELS
 from feitian_sim.scenario.model import Scenario
 

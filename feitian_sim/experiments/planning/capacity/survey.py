@@ -14,7 +14,7 @@ def survey_layout(design: Design) -> Survey:
     """Return the survey that a run with this layout publishes. Raises ScenarioError if the data cannot be placed."""
     scenario = design.loaded.scenario
     config = design.config
-    rows, _, policy = list_pieces(design)
+    rows, policy = list_pieces(design)
     # Later runs on this layout must find the policy as placing has left it.
     policy = deepcopy(policy)
     measures = survey(

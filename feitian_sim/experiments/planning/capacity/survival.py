@@ -12,7 +12,7 @@ from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.risk.layout import Layout
-from feitian_sim.pangu.risk.levels import Disks, Service, assess_levels
+from feitian_sim.pangu.risk.levels import Service, assess_levels
 from feitian_sim.pangu.risk.survey import assign_disks, make_layout
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import RACK_LEVELS
@@ -29,22 +29,22 @@ def measure_survival(design: Design) -> tuple[Survival, ...]:
     """
     loaded = design.loaded.reload_plugins()
     with report_user_errors(tuple(part.own for part in loaded.policies)):
-        layout, disks, policy = list_pieces(design)
+        layout, policy = list_pieces(design, is_by_disk=True)
         service = _describe_service(loaded, design.run, layout.view, policy)
-        levels = assess_levels(layout, disks, service, active_pieces=design.config.active_pieces)
-    levels = list(limit_availability(loaded, levels, layout, disks))
+        levels = assess_levels(layout, service, active_pieces=design.config.active_pieces)
+    levels = list(limit_availability(loaded, levels, layout))
     if loaded.scenario.cluster.unknown_racks:
         levels = [survival for survival in levels if survival.level not in RACK_LEVELS]
     return tuple(sorted(levels, key=lambda survival: -survival.unit_count))
 
 
-def list_pieces(design: Design) -> tuple[Layout, Disks, PlacementPolicy]:
-    """Return the server and the disk of each piece, and the prepared policy. Raises ScenarioError."""
+def list_pieces(design: Design, *, is_by_disk: bool = False) -> tuple[Layout, PlacementPolicy]:
+    """Return the server or the disk of each piece, and the prepared policy. Raises ScenarioError."""
     if design.unbatched_reason:
-        return _place_all_chunks(design.loaded.reload_plugins(), design.run)
+        layout, policy = _place_all_chunks(design.loaded.reload_plugins(), design.run)
+        return assign_disks(layout, policy) if is_by_disk else layout, policy
     placed = design.refine().runs.layout
-    layout = placed.list_rows(design.config)
-    return layout, assign_disks(layout, placed.policy, placed.disks), placed.policy
+    return placed.list_rows(design.config, is_by_disk=is_by_disk), placed.policy
 
 
 def _get_config(loaded: Loaded) -> PanguConfig:
@@ -52,7 +52,7 @@ def _get_config(loaded: Loaded) -> PanguConfig:
     return loaded.scenario.pangu
 
 
-def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, Disks, PlacementPolicy]:
+def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, PlacementPolicy]:
     """Place the data as the explicit model does, which can also run a user's code."""
     scenario = loaded.scenario
     config = _get_config(loaded)
@@ -64,8 +64,7 @@ def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, Disks, Placemen
     view.joins_later[:] = ~view.alive
     policy = with_spread(loaded.create_policy("pangu.placement"), config, view, config.scheme)
     policy = loaded.create_policy("pangu.rebalance").placement(policy)
-    layout, _ = make_layout(sim, view, policy, config)
-    return layout, assign_disks(layout, policy), policy
+    return make_layout(sim, view, policy, config), policy
 
 
 def _describe_service(loaded: Loaded, run: int, view: ClusterView, policy: PlacementPolicy) -> Service:

@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.planning.model import Missing, Risk
-from feitian_sim.experiments.planning.risk.estimator import LossEstimator, Verdict, run_figures
+from feitian_sim.experiments.planning.risk.diagnosis import compute_run_figures, diagnose, find_bottleneck
+from feitian_sim.experiments.planning.risk.estimator import LossEstimator, Verdict
 from feitian_sim.experiments.planning.risk.figures import LOSS_METRICS, MTTDL, apply_decreasing, compute_loss_figures
 from feitian_sim.experiments.planning.risk.risks import add_default_faults, compute_yearly_risk
 from feitian_sim.experiments.planning.table.table import dump_record, read_record
@@ -53,16 +54,16 @@ def assess_variant(
         raise theirs from error
     methods = {method: _dump_finding(estimator, finding) for method, finding in verdict.findings.items()}
     answer = verdict.answer
-    bottleneck = estimator.find_bottleneck(None if answer is None else answer.method)
+    bottleneck = find_bottleneck(estimator, None if answer is None else answer.method)
     of_losses = {} if answer is None else methods[answer.method]["figures"]
     repair_method = "plain" if estimator.estimate_rare_repairs() is None else "probes"
     of_runs = {
         name: create_cell(amount, "layout" if amount.effective == math.inf else repair_method)
-        for name, amount in run_figures(estimator).items()
+        for name, amount in compute_run_figures(estimator).items()
     }
     yearly = Missing("no method gives an accepted estimate") if answer is None else compute_yearly_risk(answer, estimator)
     return {
-        "redundancy": estimator.table.scheme.name,
+        "redundancy": estimator.layout.scheme.name,
         "horizon_s": estimator.horizon_s,
         "data_bytes": estimator.runs.layout.data_bytes,
         "method": None if answer is None else answer.method,
@@ -73,7 +74,7 @@ def assess_variant(
         "methods": methods,
         "single_runs": [_dump_outcome(outcome) for outcome in estimator.outcomes],
         "bottleneck": None if bottleneck is None else asdict(bottleneck),
-        "diagnostics": dump_diagnostics([*estimator.diagnose(bottleneck), *_diagnose_verdict(verdict)]),
+        "diagnostics": dump_diagnostics([*diagnose(estimator, bottleneck), *_diagnose_verdict(verdict)]),
     }
 
 

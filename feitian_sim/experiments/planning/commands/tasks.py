@@ -43,6 +43,9 @@ from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
 from feitian_sim.pangu.config.growth import parse_growth
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins.loader import report_user_errors
+lazy from feitian_sim.experiments.planning.repairs.switch import measure_switch
+lazy from feitian_sim.experiments.planning.risk.assumptions import describe_assumptions
+lazy from feitian_sim.experiments.planning.risk.risks import select_yearly_faults
 
 _Notify = Callable[[str], None]
 #: Today's design, if this process has it.
@@ -189,8 +192,6 @@ def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple
 
 def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assumptions:
     """Return the assumptions with zones among what is never lost, if that holds for another design that has zones."""
-    from feitian_sim.experiments.planning.risk.risks import select_yearly_faults
-
     zoned = next((loaded for loaded in others if loaded.scenario.cluster.zone_names), None)
     if zoned is None or "zone" in assumptions.never_lost or "zone" not in select_yearly_faults(zoned).never_lost:
         return assumptions
@@ -251,8 +252,6 @@ def _get_today(loaded: Loaded, notify: _Notify) -> Design:
 
 
 def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
-    from feitian_sim.experiments.planning.risk.assumptions import describe_assumptions
-
     purchase = room = None
     if request.order is not None:
         purchase, design, room = PurchaseSearch(loaded, request.order).run(notify)
@@ -277,8 +276,6 @@ def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any
 
 def _measure_switch(current: Loaded, design: Design) -> Migration | Missing | None:
     """Return None if the data of the ``current`` design cannot be placed, which its own task reports."""
-    from feitian_sim.experiments.planning.repairs.switch import measure_switch
-
     today = _get_today(current, design.notify)
     try:
         with report_user_errors(tuple(part.own for part in current.policies)):

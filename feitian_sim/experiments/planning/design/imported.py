@@ -8,7 +8,6 @@ from feitian_sim.pangu.crush.flags import FLAGS, Falsified
 from feitian_sim.pangu.crush.map_file import MapFile
 from feitian_sim.pangu.risk.hierarchy import number_domains
 from feitian_sim.pangu.risk.layout import Layout
-from feitian_sim.pangu.risk.levels import Disks
 from feitian_sim.pangu.risk.peering import count_peering_safe_losses
 from feitian_sim.scenario import Loaded
 
@@ -39,7 +38,7 @@ def withhold_times(
         yield incident, tuple(replace(loss, withheld_reason=_explain(names[0])) if names else loss for loss in losses)
 
 
-def limit_availability(loaded: Loaded, levels: Sequence[Survival], layout: Layout, disks: Disks) -> Iterator[Survival]:
+def limit_availability(loaded: Loaded, levels: Sequence[Survival], layout: Layout) -> Iterator[Survival]:
     """Yield the levels, with the failures without an outage that the flags and the rule of peering leave."""
     map_file = _find_map(loaded)
     if map_file is None:
@@ -47,12 +46,12 @@ def limit_availability(loaded: Loaded, levels: Sequence[Survival], layout: Layou
         return
     blocked = {what for name in map_file.flags for what in FLAGS[name].blocked}
     peering = map_file.peering
-    domains = {} if peering is None else number_domains(layout.view, disks.server)
+    domains = {} if peering is None else number_domains(layout.view, layout.server_of)
     for survival in levels:
         bounds = [(survival.tolerated_available, what) for what in survival.limited_by] + [(0, what) for what in blocked]
         if peering is not None:
             tolerated = count_peering_safe_losses(
-                disks.rows,
+                layout.rows,
                 domains[peering.level],
                 domains[survival.level],
                 min_sites=peering.min_sites,

@@ -37,7 +37,7 @@ OF_LOSSES = (
         "the simulated time over the losses in it, if there were enough.",
     ),
 )  # fmt: skip
-#: The metrics of the simulated runs, or of the probes where failures are rare (:mod:`.repairs`), and of the layout.
+#: The metrics of the simulated runs, or of the probes where failures are rare (:mod:`.rare_repairs`), and of the layout.
 OF_RUNS = (
     Figure(
         "durability.repair_after_detection_s", "chunk repair after detection, mean", "s",

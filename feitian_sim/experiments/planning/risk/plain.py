@@ -4,6 +4,7 @@ import math
 from collections.abc import Sequence
 
 import numpy as np
+lazy from scipy.special import gammaincinv  # The gamma quantile; scipy.stats takes over a second to import.
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE, compute_wilson_interval
 from feitian_sim.kernel import SECOND
@@ -44,8 +45,6 @@ def _estimate_total(sizes: Floats) -> Estimate:
     The interval is that of Fay and Feuer (Statistics in Medicine, 1997). If all sizes are 1, it is the exact Poisson
     interval. Without incidents, the upper end is that for a count of zero.
     """
-    from scipy.special import gammaincinv  # the gamma quantile; scipy.stats takes over a second to import
-
     total, squares = math.fsum(sizes), math.fsum(sizes * sizes)
     largest, tail = float(sizes.max(initial=1.0)), (1 - CONFIDENCE) / 2
     more, more_squares = total + largest, squares + largest * largest

@@ -1,15 +1,15 @@
 """Computes individual durability metrics for ``feitian validate``, each by the method requested for it."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
 from feitian_sim.experiments.planning.risk.estimator import LossEstimator
 from feitian_sim.experiments.planning.risk.figures import YEAR_S, apply_decreasing, compute_loss_probability
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.pangu.risk.domain_losses import compute_domain_risk
-from feitian_sim.pangu.risk.estimates import Estimate, Losses
+from feitian_sim.pangu.risk.domain_losses import compute_rack_risks
+from feitian_sim.pangu.risk.estimates import Estimate, Floats, Losses
 from feitian_sim.pangu.risk.layout import Layout
 from feitian_sim.pangu.risk.measures import measure_apart_ratio
 from feitian_sim.pangu.risk.verdict import NAMES
@@ -29,23 +29,27 @@ class Estimated:
     method: str
 
 
+def _list_servers(estimator: LossEstimator) -> Layout:
+    return replace(estimator.layout, rows=estimator.runs.layout.build_server_table(), unit_bytes=1, is_by_disk=False)
+
+
 def _count_colliding_pairs(layout: Layout) -> float:
-    counts = np.unique(layout.encode_sets(np.sort(layout.rows, axis=1)), return_counts=True)[1]
+    counts = layout.copysets[1]
     return float((counts * (counts - 1) // 2).sum())
 
 
-def _estimate_pieces_per_server(layout: Layout) -> np.ndarray[tuple[int, ...], np.dtype[np.float64]]:
-    return layout.used_bytes[layout.servers] / float(layout.lengths.mean())
+def _estimate_pieces_per_server(layout: Layout) -> Floats:
+    return layout.used_bytes[layout.servers] / layout.mean_piece_bytes
 
 
 _OF_LAYOUT: Mapping[str, Callable[[Layout], float]] = {
-    "copysets": lambda layout: len(layout.codes),
+    "copysets": lambda layout: len(layout.copysets[0]),
     "colliding-pairs": _count_colliding_pairs,
     "scatter-width": lambda layout: layout.scatter_widths.mean(),
     "racks-apart-share": lambda layout: measure_apart_ratio(layout, layout.view.rack),
-    "one-rack-share": lambda layout: compute_domain_risk(layout, layout.view.rack, 1).expected_chunks / layout.chunks,
-    "two-racks-any-loss": lambda layout: compute_domain_risk(layout, layout.view.rack, 2).any_loss_ratio,
-    "two-racks-share": lambda layout: compute_domain_risk(layout, layout.view.rack, 2).expected_chunks / layout.chunks,
+    "one-rack-share": lambda layout: compute_rack_risks(layout)[0].expected_chunks / layout.chunks,
+    "two-racks-any-loss": lambda layout: compute_rack_risks(layout)[1].any_loss_ratio,
+    "two-racks-share": lambda layout: compute_rack_risks(layout)[1].expected_chunks / layout.chunks,
     "pieces-mean": lambda layout: _estimate_pieces_per_server(layout).mean(),
     "pieces-sd": lambda layout: _estimate_pieces_per_server(layout).std(),
     "pieces-relative-sd": lambda layout: (
@@ -85,11 +89,11 @@ class Estimator:
             runs = last.runs
         del last
         estimator = self._last = LossEstimator(loaded, runs=runs)
-        if estimator.table.weight > 1 and any(estimate.method == "layout" for estimate in wanted):
+        if estimator.layout.weight > 1 and any(estimate.method == "layout" for estimate in wanted):
             raise ScenarioError(
                 f"{loaded.path}: method layout counts every chunk, but each row of the table stands for "
-                f"{estimator.table.weight}: set pangu.max_pieces to "
-                f"{estimator.table.groups * estimator.table.scheme.width}"
+                f"{estimator.layout.weight}: set pangu.max_pieces to "
+                f"{estimator.layout.groups * estimator.layout.scheme.width}"
             )
         methods = [
             method
@@ -97,14 +101,14 @@ class Estimator:
             if any(estimate.method == method and estimate.metric in OF_LOSSES for estimate in wanted)
         ]
         findings = estimator.reach_verdict(methods).findings if methods else {}
-        placed, layout = estimator.runs.layout, None
+        by_server = None
         found = []
         for estimate in wanted:
             if estimate.method == "layout":
-                layout = layout or Layout(
-                    placed.view, placed.build_server_table(), estimator.table.lengths.astype(np.int64)
+                by_server = by_server or _list_servers(estimator)
+                found.append(
+                    Estimated(Estimate.exact(float(_OF_LAYOUT[estimate.metric](by_server))), "count of the layout")
                 )
-                found.append(Estimated(Estimate.exact(float(_OF_LAYOUT[estimate.metric](layout))), "count of the layout"))
             elif estimate.metric in _OF_RUNS:
                 values = np.array(
                     [_OF_RUNS[estimate.metric](outcome) for outcome in estimator.outcomes], dtype=np.float64
@@ -122,7 +126,7 @@ class Estimator:
 
 
 def _compute_loss_figure(figure: str, losses: Losses, estimator: LossEstimator) -> Estimate:
-    per_year, per_group = YEAR_S / estimator.horizon_s, 1 / estimator.table.groups
+    per_year, per_group = YEAR_S / estimator.horizon_s, 1 / estimator.layout.groups
     inverse = apply_decreasing(losses.incidents, lambda count: 1 / count)
     return {
         "mttdl": inverse * estimator.horizon_s,

@@ -1,25 +1,22 @@
 """Estimates the repairs of failures that are too rare for the simulated runs to sample.
 
-The rate of a source gives the expected number of pieces that it takes, and its probes (:mod:`...risk.waits`) give
+The rate of a source gives the expected number of pieces that it takes, and its probes (:mod:`.probes`) give
 the traffic and the time of the repair of each. Failures are taken one at a time.
 """
 
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 import numpy as np
 
 from feitian_sim.experiments.results.statistics import compute_confidence_interval, mean
 from feitian_sim.pangu.recovery.repair_limits import DELAY, LIMITS, NO_TARGET, compute_shares
 from feitian_sim.pangu.risk.estimates import ZERO, Estimate, Floats
+from feitian_sim.pangu.risk.layout import Layout
 from feitian_sim.pangu.risk.sources import TAILED, Source
-from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.pangu.risk.waits import ERROR_OF_ONE, Waits, identify_probes
-
-if TYPE_CHECKING:
-    from feitian_sim.scenario.platform.batched import Outcome
+from feitian_sim.scenario.platform.batched import Outcome
 
 #: The runs suffice up to this relative standard error of their repaired pieces: that of 100 equal failures.
 _MAX_RUNS_ERROR = 0.1
@@ -84,7 +81,7 @@ def measure_repairs(runs: Sequence[Outcome]) -> Repairs:
 class RepairEstimator:
     """Extrapolates ``probes``, which took one piece of a random group each, to a horizon."""
 
-    table: PieceTable
+    layout: Layout
     sources: Sequence[Source]
     waits: Waits
     probes: Sequence[ProbedRepair]
@@ -132,7 +129,7 @@ class RepairEstimator:
 
     def _sample_losses(self, number: int) -> list[_Sample]:
         source = self.sources[number]
-        lost_pieces = source.expected_failures * float(self.table.pieces_on[source.member >= 0].sum())
+        lost_pieces = source.expected_failures * float(self.layout.pieces_on[source.member >= 0].sum())
         key = identify_probes(source)
         samples = []
         for probe in self.probes:

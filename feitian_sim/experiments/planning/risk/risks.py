@@ -28,11 +28,10 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.pangu.risk.bursts import estimate_outage
 from feitian_sim.pangu.risk.config import DurabilityConfig
 from feitian_sim.pangu.risk.estimates import Floats
-from feitian_sim.pangu.risk.outage import estimate_loss_chance, estimate_lost_ratio
 from feitian_sim.pangu.risk.sources import EVEN, Source, compute_midpoints
-from feitian_sim.pangu.risk.table import PieceTable
 from feitian_sim.pangu.risk.verdict import Finding
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
@@ -297,9 +296,7 @@ def estimate_outage_risk(design: Design, assumptions: Assumptions) -> Risk | Mis
     layout = list_pieces(design)[0]
     assert design.config.dataset is not None
     data_bytes = design.config.dataset.bytes
-    table = PieceTable(layout.scheme, layout.rows, layout.lengths, layout.view.count, layout.weight)
     stream = Simulation(design.loaded.scenario.seed, design.run).stream("durability").child("outage placed")
-    chance = estimate_loss_chance(table, assumptions.outage_loss_ratio, _PRECISION, stream.child("chance"))
-    lost_bytes = estimate_lost_ratio(table, assumptions.outage_loss_ratio, stream.child("size")) * data_bytes
-    size_bytes = lost_bytes * apply_decreasing(chance, lambda ratio: 1 / ratio)
+    chance, lost_ratio = estimate_outage(layout, assumptions.outage_loss_ratio, _PRECISION, stream)
+    size_bytes = lost_ratio * data_bytes * apply_decreasing(chance, lambda ratio: 1 / ratio)
     return Risk(chance=chance, size_bytes=size_bytes.cap_at(data_bytes))

@@ -8,6 +8,14 @@ from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.imported import find_withheld
 from feitian_sim.experiments.planning.model import TOO_SMALL, Assessment, Assumptions, Missing, Risk, Room, Section
 from feitian_sim.pangu.crush.flags import Falsified
+lazy from feitian_sim.experiments.planning.capacity.room import measure_room
+lazy from feitian_sim.experiments.planning.capacity.survey import survey_layout
+lazy from feitian_sim.experiments.planning.capacity.survival import measure_survival
+lazy from feitian_sim.experiments.planning.repairs.added_rack import measure_growth
+lazy from feitian_sim.experiments.planning.repairs.clients import measure_clients
+lazy from feitian_sim.experiments.planning.repairs.incidents import simulate_incidents
+lazy from feitian_sim.experiments.planning.repairs.utilisation import measure_worst_utilisation
+lazy from feitian_sim.experiments.planning.risk.risks import estimate_outage_risk, estimate_yearly_risks
 
 
 def assess(
@@ -29,32 +37,19 @@ def assess(
     """
     assessment = Assessment()
     if Section.SURVIVAL in sections:
-        from feitian_sim.experiments.planning.capacity.survival import measure_survival
-
         assessment = replace(assessment, survival=measure_survival(design))
     if Section.INCIDENTS in sections:
-        from feitian_sim.experiments.planning.repairs.incidents import simulate_incidents
-
         assessment = replace(assessment, incidents=simulate_incidents(design, assumptions, incidents))
     if Section.ROOM in sections:
-        from feitian_sim.experiments.planning.capacity.room import measure_room
-
         assessment = replace(assessment, room=room or measure_room(design, assumptions.reserved_level))
     if Section.YEARLY in sections and (withheld := find_withheld(design.loaded, Falsified.YEARLY)):
         assessment = replace(assessment, yearly=withheld, yearly_without_racks=withheld)
     elif Section.YEARLY in sections:
-        from feitian_sim.experiments.planning.risk.risks import estimate_yearly_risks
-
         risks = estimate_yearly_risks(design, yearly)
         assessment = replace(assessment, yearly=risks.total, yearly_without_racks=risks.without_racks)
     if Section.OUTAGE in sections:
-        from feitian_sim.experiments.planning.risk.risks import estimate_outage_risk
-
         assessment = replace(assessment, outage=estimate_outage_risk(design, assumptions))
     if Section.CLIENTS in sections or Section.UTILISATION in sections:
-        from feitian_sim.experiments.planning.repairs.clients import measure_clients
-        from feitian_sim.experiments.planning.repairs.utilisation import measure_worst_utilisation
-
         withheld = find_withheld(design.loaded, Falsified.REQUESTS)
         clients = withheld or measure_clients(design, assumptions, incidents, metrics)
         if Section.CLIENTS in sections:
@@ -64,12 +59,8 @@ def assess(
             utilisation = withheld or measure_worst_utilisation(design, assumptions, clients)
             assessment = replace(assessment, utilisation=utilisation)
     if Section.GROWTH in sections:
-        from feitian_sim.experiments.planning.repairs.added_rack import measure_growth
-
         assessment = replace(assessment, growth=find_withheld(design.loaded, Falsified.GROWTH) or measure_growth(design))
     if Section.LAYOUT in sections:
-        from feitian_sim.experiments.planning.capacity.survey import survey_layout
-
         assessment = replace(assessment, layout=survey_layout(design))
     return assessment
 
@@ -81,8 +72,6 @@ def assess_too_small(
 
     ``shrunk`` is the same design with an amount of data that fits.
     """
-    from feitian_sim.experiments.planning.capacity.room import measure_room
-
     missing = Missing(TOO_SMALL)
     parts: dict[str, Any] = {section.value: missing for section in sections}
     if Section.YEARLY in sections:

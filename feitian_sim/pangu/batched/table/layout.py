@@ -104,15 +104,16 @@ class Layout:
                 servers[block, piece] = self.server_of.take(disks)
         return servers
 
-    def list_rows(self, config: PanguConfig) -> surveyed_layout.Layout:
-        """Return the rows as a survey takes them. No run may have changed the table."""
+    def list_rows(self, config: PanguConfig, *, is_by_disk: bool = False) -> surveyed_layout.Layout:
+        """Return the rows of servers, or of disks, as the risk engine takes them. No run may have changed the table."""
         return surveyed_layout.Layout(
             view=self.view,
-            rows=self.build_server_table(),
-            lengths=self.lengths.ravel()[: self.chunks // self.weight],
-            code=config.code,
-            unit_bytes=config.allocation_unit,
+            scheme=self.scheme,
+            rows=self.disks if is_by_disk else self.build_server_table(),
+            lengths=self.lengths,
             weight=self.weight,
+            unit_bytes=config.allocation_unit,
+            is_by_disk=is_by_disk,
         )
 
 
