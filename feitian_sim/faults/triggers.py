@@ -5,21 +5,16 @@ called by the code that emits the fact, so the emitter is read from the call sta
 """
 
 import inspect
-import re
 from collections.abc import Callable, Iterator, Sequence
-from functools import cache
-from pathlib import Path
 from typing import Any, NamedTuple
 
 from feitian_sim.faults.fault import Fault, When
-from feitian_sim.faults.targets import describe_unknown
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import Fact, FactBus, Owner, noop
 from feitian_sim.kernel.names import find_names
 from feitian_sim.kuafu.facts import MessageReceived, ReplySent
 from feitian_sim.kuafu.method_stats import format_method_name
 
-_PACKAGE = Path(__file__).parents[1]
 #: The attributes through which the objects of a server refer to their process.
 _TO_OWNER = ("owner", "_owner", "endpoint", "_endpoint", "process", "_process")
 #: The facts behind the two triggers on messages.
@@ -104,44 +99,3 @@ def _find_first_process(owners: Iterator[Owner], daemons: Sequence[Daemon]) -> l
             if daemon.hosts(owner):
                 return [Party(daemon.machine.name, daemon.role)]
     return []
-
-
-@cache
-def list_declared_facts() -> dict[str, bool]:
-    """Map each kind of fact of this package to whether it is canonical.
-
-    The source is searched, because importing every subsystem would take seconds.
-    """
-    files = sorted([*_PACKAGE.rglob("*facts.py"), *_PACKAGE.rglob("facts/*.py"), *_PACKAGE.glob("kernel/**/*.py")])
-    found = (re.findall(r'^@fact\(\s*"([\w.]+)"([^)]*)', file.read_text("utf-8"), re.MULTILINE) for file in files)
-    return {kind: "canonical=False" not in options for of_file in found for kind, options in of_file}
-
-
-def list_declared_records(part: str) -> dict[str, str]:
-    """Map the name of each message or other record class of the subsystem ``part`` (``nuwa.Write``) to its module."""
-    folders = [found for found in (*_PACKAGE.iterdir(), *_PACKAGE.glob("services/*")) if found.name == part]
-    # Of two classes with the same name, the one in a module or package of messages wins.
-    files = sorted(file for folder in folders for file in folder.rglob("*.py"))
-    files.sort(key=lambda file: "messages" in file.stem or file.parent.name == "messages")
-    return {
-        f"{part}.{name}": ".".join(file.relative_to(_PACKAGE.parent).with_suffix("").parts)
-        for file in files
-        for name in re.findall(r"^@(?:record|dataclass).*\nclass (\w+)", file.read_text("utf-8"), re.MULTILINE)
-    }
-
-
-def name_problem(when: When, own_parts: Sequence[str]) -> str:
-    """Return an error if ``when`` names no fact or message; "" if it does or belongs to the user's ``own_parts``."""
-    part = when.name.partition(".")[0]
-    if part in own_parts:
-        return ""
-    if when.fact is not None:
-        names = [*list_declared_facts(), *(getattr(kind, "kind", "") for kind in Fact.__subclasses__())]
-    else:
-        names = list(list_declared_records(part))
-        if not names:
-            return f"there is no message {when.name!r}: write its subsystem and its class, such as pangu.Heartbeat"
-    if when.name in names:
-        return ""
-    alike = sorted({name for name in names if name.startswith(f"{part}.")} or set(filter(None, names)))
-    return describe_unknown("fact" if when.fact else "message", when.name, tuple(alike))

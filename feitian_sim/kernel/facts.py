@@ -25,9 +25,18 @@ class Fact:
     detail: ClassVar[bool]
     due_to: ClassVar[str]
     is_root: ClassVar[bool]
+    setup_ops: ClassVar[tuple[str, ...]]
     field_names: ClassVar[tuple[str, ...]]
     values: ClassVar[Callable[[Fact], tuple[Any, ...]]]
     line: ClassVar[Callable[[Fact], str]]
+
+    def find_served_load(self) -> str:
+        """Return the name of the load of which a request has just succeeded; "" if the fact says nothing of the kind."""
+        return ""
+
+    def find_waiting_load(self) -> str:
+        """Return the name of the load that still waited for its service or an answer at the end of the run, or ""."""
+        return ""
 
 
 Subscriber = Callable[[int, Any], None]
@@ -35,7 +44,13 @@ Subscriber = Callable[[int, Any], None]
 
 @dataclass_transform(frozen_default=True)
 def fact[F: Fact](
-    kind: str, *, canonical: bool = True, detail: bool = False, due_to: str = "", is_root: bool = False
+    kind: str,
+    *,
+    canonical: bool = True,
+    detail: bool = False,
+    due_to: str = "",
+    is_root: bool = False,
+    setup_ops: tuple[str, ...] = (),
 ) -> Callable[[type[F]], type[F]]:
     """Turn a class of annotated fields into a fact of ``kind`` (``"part.past_participle"``): frozen and slotted.
 
@@ -43,6 +58,8 @@ def fact[F: Fact](
 
     For ``feitian why`` (:mod:`.tracing.causes`): ``due_to`` is a format string that names the state that caused the fact,
     such as ``"silence of {item.server}"``. ``is_root`` marks a root cause, at which a causal chain ends.
+
+    ``setup_ops`` are the values of the field ``op`` by which a load only prepares its requests, as by creating files.
     """
     assert not (canonical and detail), f"{kind}: what the digest is made of is kept"
 
@@ -54,6 +71,7 @@ def fact[F: Fact](
         built.detail = detail
         built.due_to = due_to
         built.is_root = is_root
+        built.setup_ops = setup_ops
         built.field_names = names
         built.values = staticmethod(build_values_reader(names))
         built.line = staticmethod(_build_formatter(kind, names))

@@ -1,6 +1,7 @@
 """Facts about Nuwa. A session's id is the log slot of the command that opened it."""
 
 from feitian_sim.kernel import Fact, fact
+lazy from feitian_sim.kernel.measures.request_latency import load_of
 
 
 @fact("nuwa.session_opened")
@@ -76,6 +77,10 @@ class Operation(Fact):
     start_ns: int
     error: str
     zxid: int
+
+    def find_served_load(self) -> str:
+        """Return the load of the client, unless there was an error."""
+        return "" if self.error else load_of(self.owner)
 
 
 @fact("nuwa.watch_fired", canonical=False)

@@ -37,6 +37,10 @@ class RequestEnded(Fact):
     ok: bool
     error: str = ""
 
+    def find_served_load(self) -> str:
+        """Return the load if the request has succeeded."""
+        return self.load if self.ok else ""
+
 
 @fact("workloads.operation", canonical=False)
 class OperationEnded(Fact):
@@ -87,6 +91,10 @@ class NotStarted(Fact):
 
     load: str
     service: str
+
+    def find_waiting_load(self) -> str:
+        """Return the load."""
+        return self.load
 
 
 @fact("workloads.curve_started", canonical=False)
@@ -153,6 +161,10 @@ class LoadAccount(Fact):
     ended: int
     lasted_ns: int
     results: int
+
+    def find_waiting_load(self) -> str:
+        """Return the load if none of its operations has ended."""
+        return "" if self.ended else self.load
 
 
 @fact("workloads.mix_read")
@@ -236,3 +248,7 @@ class Returned(Fact):
     number: int
     outcome: str
     result: str
+
+    def find_served_load(self) -> str:
+        """Return the load if the operation has succeeded; those that prepare a history have negative numbers."""
+        return self.load if self.outcome == "ok" and self.number >= 0 else ""

@@ -15,10 +15,11 @@ from typing import Any
 from feitian_sim.experiments.check.aim import focus_roles
 from feitian_sim.faults.swarm.fault_sampler import FaultTargets, Line
 from feitian_sim.faults.swarm.trigger_sampler import Occurrence
-from feitian_sim.faults.triggers import MESSAGE_FACTS, find_parties, get_caller, has_role, list_declared_facts
+from feitian_sim.faults.triggers import MESSAGE_FACTS, find_parties, get_caller, has_role
 from feitian_sim.kernel import FactBus, Owner, disable_gc
 from feitian_sim.kuafu.method_stats import format_method_name
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.declarations import collect_facts
 from feitian_sim.scenario.platform.wiring import Platform
 
 #: Parts whose facts are no steps of a protocol, or accompany every message.
@@ -38,8 +39,8 @@ def take_census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultT
         with_faults(_build_census_faults(targets, roles, until_ns)), targets, roles, until_ns
     ).items():
         occurrences.setdefault(key, replace(seen, follows_faults=True))
-    for kind, is_canonical in list_declared_facts().items():
-        if is_canonical and kind.partition(".")[0] in focus:
+    for kind, what in collect_facts(fault_free.scenario.subsystems).items():
+        if what.canonical and kind.partition(".")[0] in focus:
             occurrences.setdefault(("fact", kind, ""), Occurrence("fact", kind))
     return tuple(
         replace(seen, in_focus=seen.name.partition(".")[0] in focus)
@@ -89,8 +90,8 @@ def _observe_first_phase(
             found[which] = _describe_occurrence(*which, of_fact, targets, roles)
 
     def subscribe(facts: FactBus) -> None:
-        for kind in list_declared_facts():
-            if kind.partition(".")[0] not in _NO_STEPS or (kind.startswith("zhongkui.") and list_declared_facts()[kind]):
+        for kind, what in collect_facts(loaded.scenario.subsystems).items():
+            if kind.partition(".")[0] not in _NO_STEPS or (kind.startswith("zhongkui.") and what.canonical):
                 facts.subscribe(kind, partial(note, "fact"))
         for key, fact_class in MESSAGE_FACTS.items():
             facts.subscribe(fact_class, partial(note, key))

@@ -2,18 +2,14 @@
 
 from collections.abc import Iterator
 from math import ceil
-from typing import Any
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.kernel.measures.request_latency import load_of
+from feitian_sim.kernel import SECOND, Fact, Simulation
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.platform.load_warnings import SETUP_OPS
-
-#: Loads of jobs, which faults hit while they run, however late they end.
-_JOBS = ("fuxi-jobs", "fuxi-trace", "odps-queries")
+from feitian_sim.scenario.load_kinds import load_kinds
+from feitian_sim.workloads.facts import Returned
 
 
 class Exposure:
@@ -25,33 +21,24 @@ class Exposure:
 
     def subscribe(self, sim: Simulation) -> None:
         """Listen to the facts of a run."""
-        for kind in ("*", "history.returned"):
-            sim.facts.subscribe(kind, self._note)
+        sim.facts.subscribe("*", self._note)
+        sim.facts.subscribe(Returned, self._note)
 
-    def _note(self, now_ns: int, fact: Any) -> None:
-        if fact.kind in ("workloads.not_started", "run.unfinished") or (
-            fact.kind == "workloads.account" and not fact.ended
-        ):
-            self._first_ns.setdefault(fact.load, None)
-            return
-        if fact.kind == "history.returned":
-            # Operations that prepare a history have negative numbers.
-            is_done = fact.outcome == "ok" and fact.number >= 0
-        else:
-            is_setup = getattr(fact, "op", "") in SETUP_OPS.get(fact.kind, ())
-            is_done = hasattr(fact, "start_ns") and getattr(fact, "ok", not getattr(fact, "error", "")) and not is_setup
-        load = getattr(fact, "load", "") or load_of(str(getattr(fact, "owner", "")))
-        if is_done and self._first_ns.get(load) is None:
+    def _note(self, now_ns: int, fact: Fact) -> None:
+        if load := fact.find_waiting_load():
+            self._first_ns.setdefault(load, None)
+        elif (load := fact.find_served_load()) and self._first_ns.get(load) is None:
             self._first_ns[load] = now_ns
 
     def list_warnings(self, scenario: Scenario, check: CheckConfig) -> Iterator[str]:
         """Yield a warning for each such load. One that starts after the faults tests recovery, unless all loads do."""
         loads = dict(zip(load_names(scenario.load), scenario.load, strict=True))
         early = [name for name, load in loads.items() if getattr(load, "start", 0) < check.faults_until]
+        jobs = [kind.name for kind in load_kinds(scenario.used) if kind.runs_jobs]
         phase_s, converge_s = check.faults_until / SECOND, check.converge / SECOND
         for name in early or loads:
             first_ns = self._first_ns.get(name, 0)
-            if getattr(loads[name], "kind", "") in _JOBS and name in early:
+            if getattr(loads[name], "kind", "") in jobs and name in early:
                 continue
             what = f"the faults do NOT test load {name}: it completed nothing before check.faults_until ({phase_s:g}s)"
             if first_ns is None:

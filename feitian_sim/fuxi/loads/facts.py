@@ -90,6 +90,10 @@ class ServiceRequest(Fact):
     tries: int
     ok: bool
 
+    def find_served_load(self) -> str:
+        """Return the load if the request has succeeded."""
+        return self.load if self.ok else ""
+
 
 @fact("fuxi.key_answered", canonical=False, detail=True)
 class KeyAnswered(Fact):

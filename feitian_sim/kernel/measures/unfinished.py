@@ -28,6 +28,10 @@ class Unfinished(Fact):
     count: int
     target: str = ""
 
+    def find_waiting_load(self) -> str:
+        """Return the load that requested the operations."""
+        return self.load
+
 
 @fact("run.violated")
 class Violated(Fact):

@@ -8,7 +8,7 @@ SERVICES = "(services)"
 REPAIR, REPAIR_READ, MOVE = "repair", "repair-read", "move"
 
 
-@fact("pangu.operation")
+@fact("pangu.operation", setup_ops=("create", "open", "make-directory"))
 class Operation(Fact):
     """A client's operation ended.
 
@@ -24,6 +24,10 @@ class Operation(Fact):
     ok: bool
     error: str
     retries: int
+
+    def find_served_load(self) -> str:
+        """Return the load if the operation has succeeded, and is no part of its setup."""
+        return self.load if self.ok and self.op not in self.setup_ops else ""
 
 
 @fact("pangu.progress", canonical=False)

@@ -24,9 +24,8 @@ from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import PacedLoad
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.trace_work import diagnose_files
+lazy from feitian_sim.scenario.declarations import find_fact
 
-#: Operations by which a load prepares its files and buckets, by the kind of their facts.
-SETUP_OPS = {"pangu.operation": ("create", "open", "make-directory"), "oss.operation": ("create-bucket",)}
 #: The kinds of requests that run as jobs. They may outlast a run, and make progress by the instances that end.
 _JOBS = ("fuxi.app_ended", "odps.statement")
 #: A trace gets a warning if more than this share of its rows comes after the end of the run.
@@ -139,7 +138,8 @@ def _tally(texts: Column, counts: Column) -> Counter[str]:
 
 
 def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool:
-    return kind in SETUP_OPS and all(op in SETUP_OPS[kind] for op in peek(columns, "op")[chosen])
+    setup_ops = what.setup_ops if (what := find_fact(kind)) else ()
+    return bool(setup_ops) and all(op in setup_ops for op in peek(columns, "op")[chosen])
 
 
 def _explain_no_success(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:

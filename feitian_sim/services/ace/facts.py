@@ -19,6 +19,10 @@ class PageEnded(Fact):
     version: str
     tries: int
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("ace.instance_requested")
 class InstanceRequested(Fact):

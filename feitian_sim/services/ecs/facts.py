@@ -146,6 +146,10 @@ class Operation(Fact):
     start_ns: int
     error: str
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("ecs.sampled", canonical=False)
 class HostsSampled(Fact):

@@ -15,6 +15,10 @@ class StatementEnded(Fact):
     start_ns: int
     error: str
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("odps.statement_sent", canonical=False)
 class StatementSent(Fact):

@@ -3,7 +3,7 @@
 from feitian_sim.kernel import Fact, fact
 
 
-@fact("oss.operation")
+@fact("oss.operation", setup_ops=("create-bucket",))
 class Operation(Fact):
     """A client operation on a bucket or an object has ended. ``error``: the error code; empty on success.
 
@@ -17,6 +17,10 @@ class Operation(Fact):
     size_bytes: int
     start_ns: int
     error: str
+
+    def find_served_load(self) -> str:
+        """Return the load if the operation has succeeded, and is no part of its setup."""
+        return "" if self.error or self.op in self.setup_ops else self.load
 
 
 @fact("oss.bucket_preloaded", canonical=False)

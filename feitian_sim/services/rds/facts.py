@@ -22,6 +22,10 @@ class TransactionEnded(Fact):
     error: str
     is_unreplicated: bool
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("rds.try_failed", canonical=False)
 class TryFailed(Fact):

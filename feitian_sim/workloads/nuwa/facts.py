@@ -51,6 +51,10 @@ class LockHeld(Fact):
     waited_ns: int
     outcome: str
 
+    def find_served_load(self) -> str:
+        """Return the load, whose client did get the lock."""
+        return self.load
+
 
 @fact("nuwa.resource_touched", canonical=False)
 class ResourceTouched(Fact):

@@ -13,6 +13,10 @@ class Called(Fact):
     error: str
     measured: bool
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("kuafu.server_started", canonical=False, detail=True)
 class ServerStarted(Fact):

@@ -16,6 +16,10 @@ class TableOperation(Fact):
     start_ns: int
     error: str
 
+    def find_served_load(self) -> str:
+        """Return the load, unless there was an error."""
+        return "" if self.error else self.load
+
 
 @fact("ots.load_started")
 class YcsbStarted(Fact):
