@@ -12,11 +12,11 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.repairs.clients import measure_clients
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.pangu.placement.cluster_map import ClusterMap
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform import layouts
+from tests.support.assumptions import choose_assumptions
 
 SCENARIO = """
 name: kept

@@ -6,9 +6,9 @@ from feitian_sim.experiments.planning.capacity.survival import measure_survival
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import RepairOutcome, Room, Survival, UnitLoss
 from feitian_sim.experiments.planning.repairs.incidents import simulate_incidents
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.pangu.risk.survey import Survey
 from feitian_sim.scenario import Loaded
+from tests.support.assumptions import choose_assumptions
 
 
 def survey_of(loaded: Loaded) -> Survey:

@@ -19,7 +19,6 @@ from feitian_sim.experiments.planning.design.request_budget import choose_reques
 from feitian_sim.experiments.planning.model import Clients, RepairOutcome
 from feitian_sim.experiments.planning.repairs.added_rack import derive_growth, measure_growth
 from feitian_sim.experiments.planning.repairs.clients import measure_clients
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, parse_incidents
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution
@@ -30,6 +29,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform import refinement
 from feitian_sim.scenario.platform.wiring import build
+from tests.support.assumptions import choose_assumptions
 
 SCENARIO = {
     "name": "tiny",

@@ -12,7 +12,6 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Section
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.experiments.planning.table.rows import list_cells
 from feitian_sim.experiments.planning.table.table import Cell
@@ -24,6 +23,7 @@ from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build
+from tests.support.assumptions import choose_assumptions
 from tests.support.layouts import find_room
 
 #: Zone y is the largest.

@@ -13,13 +13,13 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Section
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.experiments.planning.table.rows import list_cells
 from feitian_sim.experiments.planning.table.table import Cell
 from feitian_sim.pangu.risk.peering import count_peering_safe_losses
 from feitian_sim.scenario import load
 from tests.experiments.importers.test_import_clusters import report, tree
+from tests.support.assumptions import choose_assumptions
 
 Screen = Callable[..., str]
 _DATACENTER = 8

@@ -13,11 +13,11 @@ from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Room, Section
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.pangu.redundancy import parse_redundancy
 from feitian_sim.scenario import load
 from tests.experiments.importers.test_import_clusters import report
+from tests.support.assumptions import choose_assumptions
 
 TB = 10**12
 TIB = 1 << 40

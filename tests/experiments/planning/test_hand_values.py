@@ -10,11 +10,11 @@ import pytest
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Section
 from feitian_sim.experiments.planning.repairs.switch import measure_switch
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.experiments.planning.table.rows import list_cells
 from feitian_sim.scenario import load
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, PREFIX, PURCHASE_ROWS, UNTIL_FULL, split_row_name
+from tests.support.assumptions import choose_assumptions
 from tests.support.hand_cluster import COPY_S, DETECTION_S, write_scenario
 
 

@@ -9,7 +9,6 @@ import pytest
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.design.observed import reload_steady
 from feitian_sim.experiments.planning.model import RepairOutcome, Section
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.risk.risks import estimate_yearly_risks
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, list_time_settings
@@ -17,6 +16,7 @@ from feitian_sim.pangu.batched.table.coarse_rows import count_coarse_rows
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.source.overrides import format_replacement
+from tests.support.assumptions import choose_assumptions
 from tests.support.paths import REPOSITORY
 
 pytestmark = pytest.mark.slow

@@ -10,11 +10,11 @@ import pytest
 from feitian_sim.experiments.planning.capacity.room import describe_limit
 from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Assessment, Missing, RepairOutcome, Room, Section, UnitLoss
-from feitian_sim.experiments.planning.risk.assumptions import choose_assumptions
 from feitian_sim.experiments.planning.table.assess import assess
 from feitian_sim.experiments.planning.table.rows import list_cells
 from feitian_sim.experiments.studies.incidents import create_loss
 from feitian_sim.scenario import build, load, load_text
+from tests.support.assumptions import choose_assumptions
 
 pytestmark = pytest.mark.slow
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 
-from feitian_sim.experiments.planning.design.design import Design
 from feitian_sim.experiments.planning.model import Assumptions
 from feitian_sim.experiments.planning.risk.risks import OUTAGE_LOSS_RATIO, select_yearly_faults
 from feitian_sim.scenario import Loaded
@@ -23,11 +22,6 @@ def choose_reserved_level(scenario: Scenario, incidents: Sequence[str] = ()) -> 
         limits = scenario.pangu.spread.model_dump(exclude_none=True)
         return max(limits, key=LEVELS.index)
     return "rack" if len(scenario.cluster.rack_names) > 1 and not scenario.cluster.unknown_racks else "machine"
-
-
-def choose_assumptions(today: Design, incidents: Sequence[str] = ()) -> Assumptions:
-    """Return the assumptions of a table of the scenario of ``today``, with these ``incidents``."""
-    return describe_assumptions(today.loaded, choose_reserved_level(today.loaded.scenario, incidents))
 
 
 def describe_assumptions(loaded: Loaded, reserved_level: str) -> Assumptions:
