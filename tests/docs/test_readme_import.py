@@ -9,6 +9,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.planning.model import NOT_REQUESTED
+from feitian_sim.experiments.planning.risk.risks import YearlyRisks
 from feitian_sim.experiments.planning.table import assess as assessing
 from tests.support.doc_examples import blocks, commands
 from tests.support.paths import REPOSITORY
@@ -35,7 +36,7 @@ def test_larger_disks_repair_as_fast_until_they_are_filled(
 ):
     monkeypatch.chdir(tmp_path)
     # Sampling the chances would take most of the time. ``tests/experiments/planning`` checks them.
-    skipped = risks.YearlyRisks(total=NOT_REQUESTED, without_racks=NOT_REQUESTED)
+    skipped = YearlyRisks(total=NOT_REQUESTED, without_racks=NOT_REQUESTED)
     monkeypatch.setattr(assessing, "estimate_yearly_risks", lambda *_: skipped)
     monkeypatch.setattr(assessing, "estimate_outage_risk", lambda *_: NOT_REQUESTED)
     Path("report.json").write_text(json.dumps(create_tree()))

@@ -31,8 +31,8 @@ from feitian_sim.pangu.risk.unseen import compute_unseen_per_once
 Flags = npt.NDArray[np.bool_]
 #: The draws of a row and of the members that it loses, from which bursts are completed.
 _DRAWS = 1 << 16
-#: The parts of the bursts, whose differences give the error.
-_PARTS = 16
+#: The parts of the bursts, whose differences give the error, and Student's t of a 95 % interval from so many.
+_PARTS, _T = 16, 2.131
 #: Looking up a subset of a burst costs about as much as scanning so many rows.
 _LOOKUP_ROWS = 16
 
@@ -225,7 +225,7 @@ def _estimate_share(bursts: Ints, sizes: _Sizes, weight: int) -> Estimate:
     uncapped = math.fsum(scales * chances)
     others = (_estimate_by_size(bursts[parts != part], sizes, weight) for part in range(_PARTS))
     shifts = [math.fsum(np.multiply(*other)) - uncapped for other in others]
-    half = Z * math.sqrt(math.fsum(shift * shift for shift in shifts) * (_PARTS - 1) / _PARTS)
+    half = _T * math.sqrt(math.fsum(shift * shift for shift in shifts) * (_PARTS - 1) / _PARTS)
     return Estimate(share, max(0.0, share - half), share + half, len(bursts))
 
 
