@@ -1,7 +1,7 @@
-"""The counting method: multiplies failure rates by loss probabilities counted over the placement table.
+"""The counting method: multiplies failure rates by loss probabilities counted over the layout.
 
 A *burst* is one failure event that destroys several replicas or fragments of a redundancy group. If a source has few
-distinct events (a rack, two racks), each is checked against the table. If an event fails F of N machines, a group is lost
+distinct events (a rack, two racks), each is checked against each row. If an event fails F of N machines, a group is lost
 with a hypergeometric probability.
 
 An *overlap* is a data loss from fragments that fail one by one, each before the earlier ones are repaired. Its rate is
@@ -12,7 +12,7 @@ Counting ignores outages, and overlaps of a burst with other failures. If these 
 """
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from itertools import combinations
 
 import numpy as np
@@ -22,7 +22,7 @@ from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.risk.estimates import Degenerate, Estimate, Floats, Losses, compute_hazard
 from feitian_sim.pangu.risk.incidents import Episode, estimate_incidents_per_group, mask_failed_disks
 from feitian_sim.pangu.risk.layout import SETS_AT_ONCE, Ints, Layout
-from feitian_sim.pangu.risk.sampler import Bursts, BurstSampler, compute_binomial_sizes, create_fixed_size
+from feitian_sim.pangu.risk.sampler import Bursts, compute_binomial_sizes, create_fixed_size
 from feitian_sim.pangu.risk.sources import BINS, Source
 from feitian_sim.pangu.risk.waits import Waits
 
@@ -101,21 +101,21 @@ def compute_burst_losses(layout: Layout, source: Source, precision: float, strea
         else create_fixed_size(count, source.taken[0])
     )
     bursts = Bursts(source.member, sizes, is_apart=True)
-    group_ratio, chunk_ratio = bursts.compute_group_risk(layout.scheme)
-    if not group_ratio:
+    sums = np.cumsum(bursts.compute_fatal_chances(layout.scheme))
+    if not sums[-1]:
         return Losses()
-    sampler = BurstSampler(layout, bursts, stream)
-    if not len(sampler.chances):
-        return None
 
-    def list_episodes() -> Iterator[Episode]:
-        while True:
-            for row, is_failed in zip(*sampler.draw(sampler.draw_sizes(SETS_AT_ONCE)), strict=True):
-                yield Episode(int(row), (), (source, np.flatnonzero(is_failed)))
+    def draw() -> Episode:
+        group = stream.integer(len(layout.rows))
+        hits = int(np.searchsorted(sums, stream.uniform() * sums[-1], side="right"))
+        members = source.member[layout.rows[group]][_draw_fatal_order(layout.scheme, hits, stream)]
+        return Episode(group, (), (source, source.draw_all_failed(members[:hits], members[hits:], stream)))
 
-    groups = Estimate.exact(layout.groups * group_ratio)
-    incidents = (groups * estimate_incidents_per_group(layout, list_episodes().__next__, precision)).cap_at(1.0)
-    size_bytes = layout.groups * layout.scheme.data_count * chunk_ratio * layout.mean_piece_bytes
+    groups = Estimate.exact(layout.groups * float(sums[-1]))
+    incidents = (groups * estimate_incidents_per_group(layout, draw, precision)).cap_at(1.0)
+    size_bytes = (
+        layout.groups * layout.scheme.data_count * bursts.compute_lost_ratio(layout.scheme) * layout.mean_piece_bytes
+    )
     return Losses(incidents, compute_hazard(incidents), groups, Estimate.exact(size_bytes))
 
 

@@ -1,7 +1,7 @@
 """Converts lost redundancy groups to data-loss incidents by counting how many groups are lost together.
 
-An *episode* is the failure events that destroy one group, drawn in proportion to its likelihood: a burst of
-:mod:`.sampler`, or a cycle of failures and repairs. If K groups are lost together, it counts as 1/K incidents.
+An *episode* is the failure events that destroy one group, drawn in proportion to its likelihood. If K groups are lost
+together, it counts as 1/K incidents, as in :mod:`.sampler`. Unlike there, repairs may have saved some of the groups.
 
 In a weighted table, a row that is lost with others stands for ``weight`` groups that are lost together. One that is lost
 alone may instead stand for groups on many different disks. How many real groups are lost with it is estimated from the

@@ -61,13 +61,15 @@ class Bursts:
         chances[:, sizes] = self.sizes[sizes] * failed * spared[::-1] / total[-1]
         return chances
 
-    def compute_group_risk(self, scheme: Redundancy) -> tuple[float, float]:
-        """Return the probability that a group on distinct members is destroyed, and that a chunk of it is lost."""
-        chances = list(enumerate(self.compute_hit_chances(scheme.width).sum(axis=1).tolist()))
-        return (
-            math.fsum(scheme.count_fatal_sets(hits) * chance for hits, chance in chances),
-            math.fsum(scheme.count_destroying_sets(hits) * chance for hits, chance in chances),
-        )
+    def compute_fatal_chances(self, scheme: Redundancy) -> list[float]:
+        """By the number of pieces that it takes, the probability that a burst destroys a group on distinct members."""
+        chances = self.compute_hit_chances(scheme.width).sum(axis=1).tolist()
+        return [scheme.count_fatal_sets(hits) * chance for hits, chance in enumerate(chances)]
+
+    def compute_lost_ratio(self, scheme: Redundancy) -> float:
+        """Return the probability that a burst destroys a given chunk of a group on distinct members."""
+        chances = self.compute_hit_chances(scheme.width).sum(axis=1).tolist()
+        return math.fsum(scheme.count_destroying_sets(hits) * chance for hits, chance in enumerate(chances))
 
 
 def create_fixed_size(members: int, size: int) -> Floats:
@@ -86,7 +88,7 @@ def compute_binomial_sizes(members: int, ratio: float) -> Floats:
 
 
 class BurstSampler:
-    """Draws pairs of a row of ``layout`` and a burst that destroys it, in proportion to their probability.
+    """Draws bursts in proportion to their probability, times the number of rows of ``layout`` that they destroy.
 
     It first draws rows with enough of their members to lose ``fewest_fatal`` pieces, and keeps the *losses*: those that
     are fatal. Losses are of one *kind* if their rows have equally many members, and lose equally many.
@@ -115,7 +117,7 @@ class BurstSampler:
         losses, kind_of = np.flatnonzero(scheme.mask_fatal(missing)), (counts[drawn] * side + hits).astype(np.int16)
         losses = losses[np.argsort(kind_of[losses], kind="stable")]
         kinds, self._starts, self._counts = np.unique(kind_of[losses], return_index=True, return_counts=True)
-        self._rows, self._is_lost = rows[drawn[losses]], is_lost[losses]
+        self._is_lost = is_lost[losses]
         self._members, self._is_member = members[drawn[losses]], masks[drawn[losses]] != 0
         each_ratio = float(sums[-1]) / len(rows)
         #: The expected share of the data that a burst destroys.
@@ -131,13 +133,8 @@ class BurstSampler:
         #: The relative standard error of their sum.
         self.error_ratio = 0.0 if bursts.is_apart else math.sqrt((1 - len(losses) / draws) / max(1, len(losses)))
 
-    def draw_sizes(self, count: int) -> Ints:
-        """Draw the sizes of ``count`` bursts that destroy a row."""
-        sums = np.cumsum(self.chances.sum(axis=0))
-        return np.searchsorted(sums, self._stream.uniforms(count) * sums[-1], side="right")
-
-    def draw(self, sizes: Ints) -> tuple[Ints, Flags]:
-        """Draw a burst of each of ``sizes``. Return the row that each destroys, and its failures: [bursts, members]."""
+    def draw(self, sizes: Ints) -> Flags:
+        """Draw a burst of each of ``sizes``, and return the members that fail: [bursts, members]."""
         stream, numbers = self._stream, np.arange(len(sizes))
         kinds = draw_columns(self.chances[:, sizes].T, stream)
         drawn = self._starts[kinds] + (stream.uniforms(len(sizes)) * self._counts[kinds]).astype(np.int64)
@@ -145,13 +142,14 @@ class BurstSampler:
         keys = stream.uniforms(len(sizes) * (self.chances.shape[1] - 1)).reshape(len(sizes), -1)
         burst, column = np.nonzero(self._is_member[drawn])
         keys[burst, self._members[drawn[burst], column]] = np.where(self._is_lost[drawn[burst], column], -1.0, 2.0)
-        return self._rows[drawn], keys <= np.sort(keys, axis=1)[numbers, sizes - 1, np.newaxis]
+        is_failed: Flags = keys <= np.sort(keys, axis=1)[numbers, sizes - 1, np.newaxis]
+        return is_failed
 
 
 def estimate_lost_ratio(layout: Layout, bursts: Bursts, stream: Stream) -> Estimate:
     """Return the expected share of the data that a burst destroys."""
     if bursts.is_apart:
-        return Estimate.exact(bursts.compute_group_risk(layout.scheme)[1])
+        return Estimate.exact(bursts.compute_lost_ratio(layout.scheme))
     return BurstSampler(layout, bursts, stream).lost_ratio
 
 
@@ -177,7 +175,7 @@ def estimate_loss_chance(
         # Evenly spaced points give each size its share of the bursts.
         points = (np.arange(batch_size) + stream.uniforms(1)) / batch_size
         for some in np.searchsorted(sums, points * sums[-1], side="right").reshape(-1, SETS_AT_ONCE):
-            numbers, destroyed = _find_destroyed(sets, sampler.draw(some)[1][:, bursts.member], bursts)
+            numbers, destroyed = _find_destroyed(sets, sampler.draw(some)[:, bursts.member], bursts)
             columns = [np.bincount(numbers, counts, SETS_AT_ONCE) for counts in (None, row_counts[destroyed])]
             drawn = np.concatenate([drawn, np.column_stack([*columns, some]).astype(np.int64)])
         share = _estimate_share(drawn, sizes, weight)

@@ -134,10 +134,10 @@ def test_random_placement_against_its_closed_forms(servers: int, failures: int, 
 def test_both_ways_to_look_for_lost_sets_agree(monkeypatch):
     sets = layout("random", [4] * 30, 40_000).distinct[0]
     bursts = sampler.Bursts(np.arange(120), sampler.create_fixed_size(120, 12), is_apart=True)
-    rows, is_failed = sampler.BurstSampler(sets, bursts, stream()).draw(np.full(64, 12))
+    is_failed = sampler.BurstSampler(sets, bursts, stream()).draw(np.full(64, 12))
     assert (is_failed.sum(axis=1) == 12).all()
     pairs = set(zip(*np.nonzero(is_failed[:, sets.rows].all(axis=2)), strict=True))
-    assert pairs >= set(enumerate(rows))
+    assert {burst for burst, _ in pairs} == set(range(64))
     for lookup_rows in (0, 10**6):
         monkeypatch.setattr(sampler, "_LOOKUP_ROWS", lookup_rows)
         assert sorted(zip(*sampler._find_destroyed(sets, is_failed, bursts), strict=True)) == sorted(pairs)
