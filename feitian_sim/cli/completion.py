@@ -3,8 +3,6 @@
 import click
 lazy from click.shell_completion import get_completion_class
 
-lazy from feitian_sim.cli.main import feitian
-
 
 @click.command("completion", short_help="Print the completion script for bash, zsh or fish.")
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
@@ -16,4 +14,5 @@ def completion_command(shell: str) -> None:
     """
     completion = get_completion_class(shell)
     assert completion is not None
+    feitian = click.get_current_context().find_root().command
     click.echo(completion(feitian, {}, "feitian", "_FEITIAN_COMPLETE").source())

@@ -3,6 +3,7 @@
 import inspect
 import re
 import sys
+from annotationlib import Format
 
 from feitian_sim.checking import protocols
 from feitian_sim.kernel import FactBus
@@ -34,7 +35,9 @@ def test_handlers_are_annotated_with_their_facts():
         for kind, handler in invariant.build_subscriptions().items():
             if kind not in invariant._handlers:  # subscribed by its own subscriptions()
                 continue
-            annotation = list(inspect.signature(handler).parameters.values())[1].annotation
+            annotation = list(inspect.signature(handler, annotation_format=Format.STRING).parameters.values())[
+                1
+            ].annotation
             if annotation == "Fact":
                 continue
             fact = collect_fact_kinds()[kind]
@@ -42,5 +45,8 @@ def test_handlers_are_annotated_with_their_facts():
             assert found, f"{invariant.id} handles {kind} as {annotation}"
             if found[0].startswith(("_", "protocols.")):
                 module = sys.modules[handler.__module__] if found[0].startswith("_") else protocols
-                fields = inspect.get_annotations(getattr(module, found[0].rpartition(".")[2]))
-                assert fields.items() <= {"kind": "str", **inspect.get_annotations(fact)}.items(), (invariant.id, kind)
+                fields = inspect.get_annotations(getattr(module, found[0].rpartition(".")[2]), format=Format.STRING)
+                assert fields.items() <= {"kind": "str", **inspect.get_annotations(fact, format=Format.STRING)}.items(), (
+                    invariant.id,
+                    kind,
+                )

@@ -40,7 +40,7 @@ SINGLE = {
     "--example", "--fact", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
     "--of", "--output", "--pool", "--port", "--precision", "--preset", "--profile", "--request", "--run", "--runs",
     "--data", "--scheduler", "--seed", "--seeds", "--target", "--template", "--to", "--width", "--redundancy",
-    "--failure-domain",
+    "--failure-domain", "--buy", "--buy-for",
 }  # fmt: skip
 DOLLARS = "disks at $200, 50% full, $9k in all"
 

@@ -1,6 +1,7 @@
 """A fault that has finished has an end, and only a fault that says so lasts for ever."""
 
 import re
+from annotationlib import Format, get_annotations
 from typing import Any, get_args
 
 import pytest
@@ -45,7 +46,9 @@ def test_a_fault_without_a_duration_is_instantaneous_finishes_or_says_that_it_ne
         (name,) = get_args(kind.model_fields["kind"].annotation)
         assert any(line["kind"] == name for line, _ in FINISHING), "add a case to FINISHING"
     elif not keys:
-        assert kind.inject.__annotations__["return"] == "None", "it has no duration, so it must end at once"
+        assert get_annotations(kind.inject, format=Format.STRING)["return"] == "None", (
+            "it has no duration, so it must end at once"
+        )
     elif keys[0].default is None:
         is_permanent = re.search("never|not before its machine restarts", keys[0].description or "")
         assert is_permanent, "say that it never ends by default, or set `finishes`"

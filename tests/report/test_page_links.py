@@ -87,14 +87,18 @@ def _list_commands(folder):
 
 def _check_saving(page, folder, alone):
     """Save each figure from a copy of the page without its folder."""
-    page.goto(Path(shutil.copy(folder / "report.html", alone)).as_uri())
-    page.evaluate(UNFOLD)
-    figures = page.locator("figure").all()
-    assert figures
-    for figure in figures:
+    address = Path(shutil.copy(folder / "report.html", alone)).as_uri()
+    page.goto(address)
+    figure_count = page.locator("figure").count()
+    assert figure_count
+    for number in range(figure_count):
+        # Chromium drops what exceeds ten downloads of one tab in a second.
+        if number % 4 == 0:
+            page = page.context.browser.new_page()
+            page.goto(address)
+            page.evaluate(UNFOLD)
+        figure = page.locator("figure").nth(number)
         for suffix in ("svg", "csv"):
-            # Chromium drops what exceeds ten downloads in a second.
-            page.wait_for_timeout(110)
             with page.expect_download() as started:
                 figure.get_by_role("link", name=suffix.upper()).click()
             name = f"{figure.get_attribute('id').removeprefix('figure-')}.{suffix}"

@@ -57,7 +57,7 @@ def list_stalls(
 
 def _measure_stalls(workload: str, run: Tables, requests: LoadRequests | None, notable_s: float) -> Iterator[Stall]:
     """Yield the stalls of a workload's operations. Those that a user's workload names replace its unnamed requests."""
-    named = [
+    named: list[tuple[str, LoadRequests | None]] = [
         (label.removeprefix(f"{workload}: "), operations)
         for label, operations in list_operations(run)
         if label.startswith(f"{workload}: ")

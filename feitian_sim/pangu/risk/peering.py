@@ -5,11 +5,11 @@ Source: "Stretch Clusters" in the Ceph documentation.
 
 import numpy as np
 
-from feitian_sim.pangu.placement.policy import Ints, Servers
-from feitian_sim.pangu.risk.layout import split_into_blocks
+from feitian_sim.pangu.placement.policy import Ints
+from feitian_sim.pangu.risk.layout import Rows, split_into_blocks
 
 
-def count_peering_safe_losses(rows: Servers, site: Ints, unit: Ints, *, min_sites: int, excuses_lost_site: bool) -> int:
+def count_peering_safe_losses(rows: Rows, site: Ints, unit: Ints, *, min_sites: int, excuses_lost_site: bool) -> int:
     """Return how many units can fail, whichever they are, while each row keeps pieces in ``min_sites`` sites.
 
     ``rows``: the disk of each piece. ``site`` and ``unit``: by disk, numbered from 0; one of the two nests in the other.

@@ -74,7 +74,7 @@ class Bursts:
 
 def create_fixed_size(members: int, size: int) -> Floats:
     """Return the ``sizes`` of bursts that take exactly ``size`` of ``members``."""
-    return (np.arange(members + 1) == size).astype(np.float64)
+    return np.array(np.arange(members + 1) == size, dtype=np.float64)
 
 
 def compute_binomial_sizes(members: int, ratio: float) -> Floats:

@@ -175,8 +175,9 @@ def _estimate_full_burst_risk(layout: Layout, failures: int, cuts: Sequence[Cuts
 
 def assign_disks(layout: Layout, policy: PlacementPolicy) -> Layout:
     """Return the layout by disk, with each piece on the disk that the models choose for preloaded data."""
-    given = choose_disks(policy, layout.view, layout.rows, layout.piece_bytes.astype(np.int64))
-    rows = assign_piece_disks(layout.view, layout.rows, given, shares_servers=not layout.is_apart)
+    servers = layout.rows.astype(np.int32, copy=False)
+    given = choose_disks(policy, layout.view, servers, layout.piece_bytes.astype(np.int64))
+    rows = assign_piece_disks(layout.view, servers, given, shares_servers=not layout.is_apart)
     return replace(layout, rows=rows, is_by_disk=True)
 
 

@@ -2,6 +2,7 @@
 
 import ast
 import inspect
+from annotationlib import Format, get_annotations
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,9 @@ from tests.support.fuxi.random_states import CAPACITY, build_scheduler
 def test_no_caller_discards_the_moves_of_the_scheduler():
     """Any call can grant resources to another job. If its result is dropped, these stay booked for ever."""
     methods = inspect.getmembers(Scheduler, inspect.isfunction)
-    moving = {name for name, method in methods if method.__annotations__.get("return") == "list[Move]"}
+    moving = {
+        name for name, method in methods if get_annotations(method, format=Format.STRING).get("return") == "list[Move]"
+    }
     assert {"remove_app", "close"} <= moving
     discarded = []
     for path in sorted(Path(fuxi.__file__).parent.rglob("*.py")):

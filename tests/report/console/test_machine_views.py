@@ -79,7 +79,9 @@ def test_requests_to_a_cpu_have_curves(queue: Path, tmp_path: Path):
     served = next(curve for curve in build_curves(run) if curve.title == "Requests served")
     count = len(run.facts["hardware.request"]["time_s"])
     assert list(served.values) == ["requests"]
-    assert served.values["requests"] @ np.diff(served.times_s, append=run.duration_s) == pytest.approx(count)
+    assert np.nan_to_num(served.values["requests"]) @ np.diff(served.times_s, append=run.duration_s) == pytest.approx(
+        count
+    )
 
 
 @pytest.mark.slow
@@ -98,7 +100,7 @@ def test_curves_count_every_request_and_those_that_had_not_ended(small: Path):
     results = feitian_sim.load(small)
     served = curves["Requests served"]
     widths_s = np.diff(served.times_s, append=100)
-    assert served.values["users"] @ widths_s == pytest.approx(results.table("pangu.operation").ok.sum())
+    assert np.nan_to_num(served.values["users"]) @ widths_s == pytest.approx(results.table("pangu.operation").ok.sum())
     waiting = results.table("run.unfinished").query("load == 'users' and ends_as == 'pangu.operation'")
     assert curves["Requests in flight"].values["users"][-1] >= len(waiting) > 0
     assert np.nanmax(curves["Max latency"].values["users"]) >= 100 - waiting.start_s.min() - 1e-9

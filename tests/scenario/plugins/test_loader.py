@@ -11,6 +11,7 @@ from feitian_sim.scenario.plugins.loader import blame_user_code, create_instance
 
 HERE = Position("s.yaml", 3, 14)
 POLICY = """\
+from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import ClassVar

@@ -49,6 +49,7 @@ class _Recorder(_Sink):
     def __init__(self) -> None:
         self.lines: dict[tuple[str, str], Series] = {}
         self.units: dict[str, str] = {}
+        self.spans: list[object] = []
 
     def add_panel(self, name: str, x_scale: object, y_scale: Scale, *_: object) -> _Sink:
         panel: Any = _Sink()

@@ -57,7 +57,7 @@ def warn_of_own_machines(study: Study) -> Iterator[Diagnostic]:
     """Yield a warning if a purchase of machines moves those that a design puts into free slots."""
     for point, variant in study.variants.items():
         added = variant.scenario.cluster.added
-        if added and added.into == "free-slots" and (added.machines or "into" in added.model_fields_set):
+        if added and added.into == "free-slots" and added.machines:
             message = (
                 "with --buy machines, all machines of cluster.added go to the existing racks, not to free slots. To add "
                 "a rack, write cluster.added.racks, or use --buy racks"

@@ -26,7 +26,7 @@ class PlacedCluster:
         disk_bytes = np.array([disk.capacity_bytes for machine in runs.datacenter.machines for disk in machine.disks])
         disk_bytes -= compute_headroom(disk_bytes, view.copy_limit)
         self.spares = Spares(self.layout, disk_bytes * view.alive[self.layout.server_of])
-        repair = scenario.durability and scenario.durability.repair
+        repair = scenario.durability.repair if scenario.durability else None
         self.assumes_spares = repair is not None and repair.assume_spares
 
     @cached_property

@@ -109,8 +109,8 @@ def _draw_marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[st
                 panel.builder.mark_series(label, series_style)
             if measured.is_bound:
                 panel.builder.mark_hollow()
-            values = (np.array([value]) for value in (measured.value, float(row), measured.low, high))
-            panel.builder.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
+            x, y, lows, highs = (np.array([value]) for value in (measured.value, float(row), measured.low, high))
+            panel.builder.note(panel, f"{label} {rows[row]}".strip(), Series(x, y, lows, highs))
 
 
 def _configure_axes(panel: Panel, name: str, rows: list[str]) -> None:

@@ -220,7 +220,7 @@ def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Par
         _draw_point(panel, x, y, compared.get_label_style(label), is_bound)
         if any(compared.is_partial(row["name"], label) for row in (across, up)):
             panel.add_footnotes([PARTIAL_FOOTNOTE], x[0], y[0])
-        builder.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
+        builder.note(panel, label, Series(np.array([xs[label][0]]), np.array([ys[label][0]])))
     panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)
     if both:
