@@ -2,7 +2,7 @@
 name: alert-delay
 question: 'How long does an alert take to fire, with a scrape every 20 s, an evaluation every minute, and "for" one minute?'
 description: >-
-  A gauge jumps over its limit at a random time. The calculation is in docs/tutorials/worked-answers.md.
+  A gauge jumps over its limit at a random time. The calculation is in docs/how-to/worked-answers.md.
 duration: 7h
 cluster: {racks: 3, machines_per_rack: 2, machine: {disks: 1}}
 nuwa: {servers: 3}

@@ -2,7 +2,7 @@
 name: build-queue
 question: How long do 30 builds an hour, of five minutes each, wait for one of four workers?
 description: >-
-  Arrivals are random, and build times are exponential. The calculation is in docs/tutorials/worked-answers.md.
+  Arrivals are random, and build times are exponential. The calculation is in docs/how-to/worked-answers.md.
 duration: 10d
 cluster: {racks: 1, machines_per_rack: 4, machine: {cores: 1}}
 fuxi: {model: batched}

@@ -3,7 +3,7 @@ extends: ceph
 name: ceph-osd-dies
 question: How long do writes block when one of three OSDs dies without notice?
 description: >-
-  Every write needs all three OSDs until the dead one is marked down. The calculation is in docs/tutorials/worked-
+  Every write needs all three OSDs until the dead one is marked down. The calculation is in docs/how-to/worked-
   answers.md.
 duration: 60s
 cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 1}, clients: {machines: 1}}

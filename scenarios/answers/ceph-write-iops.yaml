@@ -3,7 +3,7 @@ extends: ceph
 name: ceph-write-iops
 question: How many random writes a second does Ceph do on three disks that do 556 each?
 description: >-
-  The pool has three replicas, and the writes have 16 KiB. The calculation is in docs/tutorials/worked-answers.md.
+  The pool has three replicas, and the writes have 16 KiB. The calculation is in docs/how-to/worked-answers.md.
 duration: 20s
 cluster:
   racks: 3

@@ -4,7 +4,7 @@ name: hdfs-new-racks
 question: How long does the balancer take to fill new racks behind a link of 10 Gbit/s?
 description: >-
   Seventy DataNodes must move 330 TB to new racks, with a limit of 500 Mbit/s on each node. The calculation is in
-  docs/tutorials/worked-answers.md.
+  docs/how-to/worked-answers.md.
 duration: 6d
 cluster:
   racks: 10

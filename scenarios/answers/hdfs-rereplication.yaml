@@ -4,7 +4,7 @@ name: hdfs-rereplication
 question: How long does HDFS copy after losing one of ten DataNodes?
 description: >-
   Each DataNode has six hard disks, a NIC of 1 Gbit/s and, we assume, 1 TB of blocks. The calculation is in
-  docs/tutorials/worked-answers.md.
+  docs/how-to/worked-answers.md.
 duration: 2h
 cluster: {racks: 1, machines_per_rack: 10, machine: {disks: 6, nic: 1Gbit/s}}
 pangu:

@@ -3,7 +3,7 @@ extends: ceph
 name: one-big-host
 question: How much data fits on three hosts of 20 TB and one of 60 TB, with three replicas?
 description: >-
-  The raw 120 TB suggest 40 TB. The calculation is in docs/tutorials/worked-answers.md.
+  The raw 120 TB suggest 40 TB. The calculation is in docs/how-to/worked-answers.md.
 duration: 1m
 cluster:
   racks: 4

@@ -2,7 +2,7 @@
 name: one-client-puts
 question: How many puts a second does a single client get from three coordination servers?
 description: >-
-  A sync takes 600 µs, and a round trip 300 µs. The calculation is in docs/tutorials/worked-answers.md.
+  A sync takes 600 µs, and a round trip 300 µs. The calculation is in docs/how-to/worked-answers.md.
 duration: 5s
 warmup: 1s
 cluster:

@@ -2,7 +2,7 @@
 name: two-gangs
 question: When are two gangs of 13 cores done on three machines of 8 cores?
 description: >-
-  Each job runs for 395 s, and the second arrives 30 s after the first. The calculation is in docs/tutorials/worked-
+  Each job runs for 395 s, and the second arrives 30 s after the first. The calculation is in docs/how-to/worked-
   answers.md.
 duration: 20m
 cluster: {racks: 1, machines_per_rack: 3, machine: {cores: 8}}

@@ -2,7 +2,7 @@
 name: vacate-a-host
 question: How long do 20 simultaneous live migrations of 512 MiB take over a link of 1 Gbit/s?
 description: >-
-  The virtual machines are idle, so their memory is copied once. The calculation is in docs/tutorials/worked-
+  The virtual machines are idle, so their memory is copied once. The calculation is in docs/how-to/worked-
   answers.md.
 duration: 9m
 cluster:

@@ -10,7 +10,7 @@ description: >-
   Nothing is fitted: the constants of the sort are those of mapreduce-sort-disks, and none was changed after this sort was
   first simulated. Not published are the disks (1 TB disks of 2008 read about 100 MB/s) and the workers (1 GB each, as
   many as the memory allows). The page cache was added later, and corrected while this sort missed its tolerance. This run
-  is just outside it, and was just within it in version 0.4.0; others are up to a tenth faster.
+  is just outside it; others are up to a tenth faster.
 seed: 42
 duration: 5h
 sample_every: 20s

@@ -136,7 +136,7 @@ validation:
       published: 3080
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,540 creates
-      # The workers run in lockstep: a sync of 490 to 510 us gives 9,400 to 11,500, in no order, also in version 0.2.0.
+      # The workers run in lockstep: a sync of 490 to 510 us gives 9,400 to 11,500, in no order.
       known_gap: {simulated: 11180, reason: *few-workers}
     - quantity: creates and deletes of 20 workers with 9 servers
       class: prediction

@@ -43,7 +43,7 @@ def test_the_page_and_the_shipped_rows_are_current():
 
 
 def test_a_recording_counts_only_with_its_blind_prediction():
-    # The first results in docs/how-to/test-real-services.md.
+    # The blind predictions that are stored in results/reference/testbed/.
     ratios = [each.ratio for each in observe("testbed-zookeeper-2-1")]
     assert ratios == pytest.approx([0.43 / 1.71, 6.76 / 6.79, 10.4 / 12.4], abs=0.01)
 

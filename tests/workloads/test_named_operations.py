@@ -251,6 +251,7 @@ def test_abd_passes_and_needs_its_write_back():
     assert not search_seeds(TrialGenerator(load(ABD)), 0, 40).failed
 
 
-def test_the_tutorial_shows_the_shipped_example():
-    tutorial = (REPOSITORY / "docs/tutorials/check-a-history.md").read_text(encoding="utf-8")
-    assert ABD.with_suffix(".py").read_text(encoding="utf-8") in tutorial
+def test_the_guide_shows_the_shipped_example():
+    guide = (REPOSITORY / "docs/how-to/check-a-history.md").read_text(encoding="utf-8")
+    path = ABD.with_suffix(".py").relative_to(REPOSITORY).as_posix()
+    assert f"\nListing: [`{path}`](../../{path})\n" in guide

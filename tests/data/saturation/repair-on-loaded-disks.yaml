@@ -1,4 +1,4 @@
-# Reads stall each copy on its source and on its target at different times. 0.3.0's batched model counted only one.
+# Reads stall each copy on its source and on its target at different times. The batched model must count both.
 name: repair-on-loaded-disks
 duration: 90s
 cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1}, clients: {machines: 4}}

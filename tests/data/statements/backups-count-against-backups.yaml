@@ -1,4 +1,4 @@
-# 0.4.0 called backups a trade-off, because enabling them starts four, and stated the same two times in three sentences.
+# That enabling backups starts some does not make them a trade-off, and the comparison must not repeat the same two times.
 name: backups-count-against-backups
 duration: 15m
 cluster: {racks: 4, machines_per_rack: 3, machine: {cores: 4}}

@@ -159,7 +159,7 @@ def test_three_replicas_on_equal_machines_match_closed_forms(placement: str):
 
 @pytest.mark.release
 def test_copyset_risk_does_not_depend_on_one_simulated_year():
-    """One outage a year, and 24 copysets: 24 x 0.01^3. In 0.4.0, these seeds differed by a factor of 19."""
+    """One outage a year, and 24 copysets: 24 x 0.01^3. The simulated years of these two seeds differ widely."""
     faults = f"faults=[{DISKS}, {{rate: 1/year, correlated: true, {OUTAGE}}}]"
     for seed in (4, 5):
         design = create_design("pangu.placement=copyset", faults, f"seed={seed}")

@@ -1,4 +1,4 @@
-"""Reported ways in which version 0.1.0 lost finished work, or passed a changed result."""
+"""A study loses no finished work, and passes no changed result."""
 
 import errno
 import json

@@ -27,7 +27,7 @@ def measure_copies_s(name: str, *settings: str, run: int = 0) -> float:
 @pytest.mark.release
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_the_seed_decides_the_order_of_equally_urgent_groups(model: str) -> None:
-    """With one order, all runs were within 1 s. Twelve orders that were imposed on version 0.6.0 gave 74 to 90 s."""
+    """With one order, all runs are within 1 s. The bounds of the mean are the range of twelve imposed orders."""
     durations_s = [measure_copies_s("idle", *AT_ONCE, f"pangu.model={model}", run=run) for run in range(5)]
     assert max(durations_s) > 1.1 * min(durations_s)
     assert 74 <= statistics.fmean(durations_s) <= 90

@@ -5,5 +5,5 @@ machine moves both sides alike. No aim is in seconds, which hold for one compute
 yardstick, CPU time is counted in stock SimPy timeouts (:func:`.line.in_timeouts`), with compiled code loaded.
 
 An aim is either a ratio to a named peer, which may be missed, or a guard against regression, which fails the command.
-A guard allows at most about 1.5 times the cost that version 0.2.0 had. Lower it when the code gets faster.
+A guard allows at most about 1.5 times the cost that was measured when it was set. Lower it when the code gets faster.
 """

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from tests.support.paths import REPOSITORY
 from tests.tools.benchmarks.line import Line, read_peak_bytes, timeout_s
 
-#: The CPU time of the comparison in the README of version 0.4.0, in stock SimPy timeouts: 64 s at 1.85 us.
+#: The yardstick of CPU time, in stock SimPy timeouts: 64 s at 1.85 us.
 _UNIT_TIMEOUTS = 64 / 1.85e-6
 _POLICIES = ("pangu", "hdfs", "copyset", "crush")
 _SCENARIO = """\

@@ -31,7 +31,7 @@ def lines() -> Iterator[Line]:
     if folder is None:
         yield Line("flows: the oracle is absent", 0, "", "set FEITIAN_DATA")
         return
-    # On a shared server, heavy5k takes 654 in 0.3.0 and 637 in 0.4.0.
+    # On a shared server, heavy5k takes about 650.
     for name, rounds, aim, peer in (("light", 5, 40, "SimGrid"), ("heavy5k", 3, 750, "")):
         each, finished = cost(folder, name, rounds)
         yield Line(

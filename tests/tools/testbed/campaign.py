@@ -190,7 +190,7 @@ def main(arguments: list[str] | None = None) -> int:
             if any(list_fields(experiment).get("disk") == "hdd" for experiment in pending):
                 missing += disks.list_missing()
         if missing:
-            parser.exit(2, f"the testbed needs {'; '.join(missing)}. See docs/how-to/run-the-testbed.md\n")
+            parser.exit(2, f"the testbed needs {'; '.join(missing)}. See docs/development/testbed.md\n")
         prepared = {folder: prepare(folder, experiment) for folder, experiment in experiments.items()}
     except ValueError as error:
         parser.exit(2, f"{error}\n")

@@ -93,7 +93,7 @@ def main() -> int:
     if not 1 <= object_kib <= 4096:
         parser.error(f"object_kib: expected 1 to 4096; found {object_kib}")
     if missing := disks.list_missing():
-        parser.exit(2, f"the testbed needs {'; '.join(missing)}. See docs/how-to/run-the-testbed.md\n")
+        parser.exit(2, f"the testbed needs {'; '.join(missing)}. See docs/development/testbed.md\n")
     objects = min(_MAX_OBJECTS, _DATASET_KIB // object_kib)
     experiment = Experiment(system="ceph", servers=_SERVERS, disk="hdd", groups=1, objects=objects, object_kib=object_kib)
     try:

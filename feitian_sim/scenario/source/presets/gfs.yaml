@@ -1,5 +1,5 @@
 # Pangu with the repair limits of the Google File System (SOSP 2003, section 6.2.5).
-# Select it with `extends: gfs`. They were the defaults up to version 0.3.0.
+# Select it with `extends: gfs`.
 #
 # These limits leave most of the hardware idle, so that neither faster disks nor another
 # placement policy changes the repair time much.

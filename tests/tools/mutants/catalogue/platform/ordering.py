@@ -1,4 +1,4 @@
-"""Bugs of 0.1.0 that lost the order of reports or commands, or wasted workers."""
+"""Bugs that lose the order of reports or commands, or waste workers."""
 
 from feitian_sim.dayu.client import DayuClient
 from feitian_sim.fuxi.job.worker_pool import WorkerPool
