@@ -1,1 +1,1 @@
-"""Planted bugs: each must be found by a check. The platform knows nothing of them."""
+"""Planted bugs: each must be found by a check. Language models wrote them. The platform knows nothing of them."""

@@ -1,6 +1,6 @@
 """Blind tests of the checker: ``python -m tests.tools.mutants.blind [ID ...]`` hunts each bug once, for three CPU minutes.
 
-The bugs were planted by developers who had not studied the checks. They named the check for each bug beforehand, and
+Language models wrote the bugs, without having studied the checks. They named the check for each bug beforehand, and
 showed that it can harm a client (``harm/``). ``Mutant.first_result`` records the first hunt of each bug.
 The checks were improved once between the two sets.
 

@@ -1,9 +1,9 @@
 """The first hunt of each published bug: the measure of the checker on bugs that it was not made for.
 
-All bugs were written before any was hunted, and without a look at the invariants. For each, the check that a user would
-run for that part was named beforehand. Each was then hunted once with that check's own profile, from seed 0, for 200
-seeds or 40 CPU seconds. ``Mutant.first_result`` records that hunt. That the checks find the bugs now says much
-less, since they were improved with these bugs in view.
+Language models wrote all the bugs, from reports on other systems, before any was hunted and without a look at the
+invariants. For each, the check that a user would run for that part was named beforehand. Each was then hunted once with
+that check's own profile, from seed 0, for 200 seeds or 40 CPU seconds. ``Mutant.first_result`` records that hunt. That
+the checks find the bugs now says much less, since they were improved with these bugs in view.
 """
 
 from collections import Counter

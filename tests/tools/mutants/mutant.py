@@ -19,7 +19,8 @@ from feitian_sim.scenario.invariants import list_invariant_ids
 Patch = pytest.MonkeyPatch
 Hit = Callable[[], None]
 #: ``targeted``: written to test an invariant. ``published``: taken from a report on another system, before any hunt (see
-#: ``first_try.py``). ``blind-1``, ``blind-2``: the two sets of developers who had not studied the checks (``blind.py``).
+#: ``first_try.py``). ``blind-1``, ``blind-2``: two sets that were written without studying the checks (``blind.py``).
+#: Language models wrote the bugs of every origin.
 Origin = Literal["targeted", "published", "blind-1", "blind-2"]
 
 
