@@ -43,9 +43,6 @@ html_copy_source = False
 html_static_path = ["_static"]
 html_css_files = ["site.css"]
 
-#: Pages that the search does not find, because they name commands and keys that no longer exist.
-_NOT_SEARCHED = {"docs/releases/archive"}
-
 #: Mermaid draws each element that starts like this, once the page has loaded.
 _DIAGRAM_TAG = '<pre class="mermaid">'
 
@@ -73,13 +70,6 @@ Overview </docs/index>
 /results/reference/README
 /docs/development/index
 /*
-```
-""",
-    "CHANGELOG": """
-```{toctree}
-:hidden:
-
-/docs/releases/archive
 ```
 """,
     "docs/reference/keys": """
@@ -141,11 +131,6 @@ def _unlink_folders(app: Sphinx, page: nodes.document) -> None:
             link.replace_self(link.children)
 
 
-def _exclude_from_search(app: Sphinx, _: nodes.document) -> None:
-    if app.env.docname in _NOT_SEARCHED:
-        app.env.metadata[app.env.docname]["no-search"] = ""
-
-
 def _add_mermaid(app: Sphinx, _name: str, _template: str, context: dict[str, Any], _page: nodes.document | None) -> None:
     """Load Mermaid, which has 2.7 MB, only on the pages that have a diagram."""
     if _DIAGRAM_TAG in context.get("body", ""):
@@ -176,7 +161,6 @@ def setup(app: Sphinx) -> None:
     app.connect("source-read", _check_excerpts)
     app.connect("source-read", _add_navigation)
     app.connect("doctree-read", _unlink_folders)
-    app.connect("doctree-read", _exclude_from_search)
     app.connect("html-page-context", _add_mermaid)
     app.connect("build-finished", _check_offline)
     app.connect("build-finished", _write_start_page)

@@ -19,7 +19,7 @@ from feitian_sim.scenario.source.parse import parse
 from tests.support.paths import REPOSITORY
 
 _KINDS = set(FAULT_CLASSES)
-_REMEDY = "draw each kind in a family of faults/swarm/swarm.py: see the recipe for a fault in CONTRIBUTING.md"
+_REMEDY = "draw each kind in a family of faults/swarm/swarm.py: see the recipe in docs/development/recipes.md"
 _CELL = """\
 name: cell
 duration: 1m

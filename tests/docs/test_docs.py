@@ -74,8 +74,7 @@ def check_imports(block: Block) -> None:
     assert not unknown, f"{block.where}: not defined: {sorted(unknown)}"
     for node in nodes:
         module = (node.module or "") if isinstance(node, ast.ImportFrom) else ""
-        # CONTRIBUTING.md shows how to add a subsystem with a simplified RDS.
-        if module.startswith("feitian_sim") and not module.startswith("feitian_sim.services.rds"):
+        if module.startswith("feitian_sim"):
             for alias in node.names:
                 if not hasattr(import_module(module), alias.name):
                     import_module(f"{module}.{alias.name}")

@@ -14,7 +14,6 @@ pytestmark = pytest.mark.slow
 _PAGES = {
     "README.md": "# Start\n\nA [link](https://example.org) to a zebra.\n",
     "diagram.md": "# Diagram\n\n```mermaid\nsequenceDiagram\n  client->>server: a < b & c\n```\n",
-    "docs/releases/archive.md": "# Old changes\n\nA giraffe.\n",
 }
 
 
@@ -60,11 +59,8 @@ def test_a_page_without_a_diagram_does_not_load_mermaid(site: Path) -> None:
     assert "mermaid" not in (site / "index.html").read_text(encoding="utf-8")
 
 
-def test_the_archive_is_built_but_is_not_in_the_search_index(site: Path) -> None:
-    index = (site / "searchindex.js").read_text(encoding="utf-8")
-    assert "giraffe" in (site / "docs/releases/archive.html").read_text(encoding="utf-8")
-    assert "zebra" in index
-    assert "giraff" not in index
+def test_the_site_has_its_own_search_index(site: Path) -> None:
+    assert "zebra" in (site / "searchindex.js").read_text(encoding="utf-8")
 
 
 def test_a_page_that_needs_the_network_fails_the_build(tmp_path: Path) -> None:

@@ -1,35 +1,39 @@
 """Generates the outputs, the pictures and the evidence of the README: ``make reference ARGS=readme``."""
 
 import re
+import shlex
 import shutil
 import subprocess
 import sys
 from collections.abc import Sequence
-from itertools import pairwise, takewhile
+from itertools import pairwise
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from textwrap import dedent
 
 from feitian_sim.experiments.runs.same_code import build_child_environment
 from feitian_sim.experiments.validation.agreement import Agreement
-from tests.support.doc_examples import Block, blocks, commands
+from tests.support.doc_examples import blocks, commands
 from tests.support.paths import REPOSITORY
 from tests.support.report.browser import chromium, show, tab
 from tests.tools.testbed.pairs import Pair
 
 README = REPOSITORY / "README.md"
+#: The pages that have the headline figures on accuracy.
+EVIDENCE_PAGES = (README, REPOSITORY / "docs" / "explanation" / "accuracy.md")
 _PICTURES = REPOSITORY / "results" / "reference"
 _TOUR = REPOSITORY / "scenarios" / "tour.yaml"
-#: The README shows the start of each screen, up to the first paragraph that starts with one of these.
-_FIRST_OMITTED = ("Phases of", "Report ")
-#: The table of designs is printed wider than on any terminal, so that no label wraps.
-_TABLE_WIDTH = 180
-_WIDE_PROGRAM = f"""
-from feitian_sim.cli.main import main
-from feitian_sim.report.formats import terminal
-
-terminal.WIDTH = {_TABLE_WIDTH}
-main()
-"""
+#: The paragraphs of a run's screen that the README shows, by their first lines.
+_VERDICT_HEADINGS = ("Expectations", "Operations that conflict")
+#: The rows of the table of designs that the README shows.
+_PURCHASE_ROWS = (
+    "Racks that can fail without data loss",
+    "Annual probability of data loss",
+    "Time degraded after the worst rack failure",
+    "Capacity with room to rebuild a rack",
+    "Machines to buy",
+    "Price of the purchase",
+)
 _REPORT_SIZE_PX = {"width": 1400, "height": 1010}
 _CONSOLE_SIZE_PX = {"width": 1440, "height": 720}
 #: The console is shown during the tour's repair.
@@ -39,8 +43,7 @@ _CONSOLE_VIEW = "t=64"
 def refresh_outputs() -> None:
     """Run the README's examples in order, and replace their outputs and pictures. This needs Chromium.
 
-    A block of text or a Mermaid diagram shows the output of the command before it. The output of ``make run`` is that
-    of the tour.
+    A block of text shows an excerpt of the output of the command before it. The showcase has the tour's pictures.
     """
     text = README.read_text(encoding="utf-8")
     with TemporaryDirectory() as name:
@@ -50,36 +53,43 @@ def refresh_outputs() -> None:
                 (folder / block.file).write_text(block.text, encoding="utf-8")
             elif block.language == "python":
                 _run_python(["-c", block.text], folder)
-            elif following.language in ("text", "mermaid"):
-                screen = _capture_screen(_find_arguments(block, folder), folder)
-                fence = f"```{following.language}\n"
-                text = text.replace(f"{fence}{following.text}```", f"{fence}{screen}```")
+            elif following.language == "text":
+                (command,) = commands(block)
+                screen = _run_python(["-m", "feitian_sim", *command.arguments], folder, command.exit_code)
+                excerpt = excerpt_purchase(screen) if command.arguments[0] == "assess" else _excerpt_verdict(screen)
+                text = text.replace(f"```text\n{following.text}```", f"```text\n{excerpt}```")
         shutil.copy(folder / "paper" / "recovery.svg", _PICTURES)
+        _run_python(["-m", "feitian_sim", "run", str(_TOUR)], folder)
         (tour,) = folder.glob("results/tour-????????")
         _take_screenshots(tour)
     README.write_text(text, encoding="utf-8")
 
 
-def _find_arguments(block: Block, folder: Path) -> list[str]:
-    """Return the arguments of the block's command, with patterns expanded in ``folder`` as a shell does."""
-    if block.text.startswith("make run"):
-        return ["run", str(_TOUR)]
-    (command,) = commands(block)
-    arguments: list[str] = []
-    for word in command.arguments:
-        arguments += map(str, sorted(folder.glob(word))) if "*" in word else [word]
-    return arguments
+def _run_python(arguments: Sequence[str], folder: Path, exit_code: int = 0) -> str:
+    command = [sys.executable, *arguments]
+    ended = subprocess.run(
+        command, cwd=folder, env=build_child_environment(), stdout=subprocess.PIPE, text=True, check=False
+    )
+    if ended.returncode != exit_code:
+        raise RuntimeError(f"exit code {ended.returncode}, not {exit_code}, from {shlex.join(command)}")
+    return ended.stdout
 
 
-def _run_python(arguments: Sequence[str], folder: Path) -> str:
-    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=build_child_environment(), text=True)
+def _excerpt_verdict(screen: str) -> str:
+    paragraphs = {paragraph.partition("\n")[0]: paragraph for paragraph in screen.split("\n\n")}
+    return "\n\n".join(paragraphs[heading] for heading in _VERDICT_HEADINGS) + "\n"
 
 
-def _capture_screen(arguments: Sequence[str], folder: Path) -> str:
-    program = ["-c", _WIDE_PROGRAM] if arguments[0] == "assess" else ["-m", "feitian_sim"]
-    paragraphs = _run_python([*program, *arguments], folder).strip("\n").split("\n\n")
-    shown = takewhile(lambda paragraph: not paragraph.startswith(_FIRST_OMITTED), paragraphs)
-    return "\n\n".join(shown) + "\n"
+def excerpt_purchase(screen: str, labels: Sequence[str] = _PURCHASE_ROWS) -> str:
+    """Return the rows with these labels, and then the decision up to the purchase, from the screen of ``--buy-for``."""
+    (header,) = re.findall(r"(?m)^Rows that differ\n(.*\n)", screen)
+    (decision,) = re.findall(r"(?ms)^Today's cluster .*?^Buy .*?\.\n", screen)
+    # A long label continues on lines that are indented further.
+    rows = {
+        " ".join(line.strip().partition("  ")[0] for line in row.splitlines()): row
+        for row in re.findall(r"(?m)^ {4}\S.*\n(?: {6}\S.*\n)*", screen)
+    }
+    return dedent(header + "".join(rows[label] for label in labels)) + "\n" + decision
 
 
 def _take_screenshots(results: Path) -> None:
@@ -112,6 +122,7 @@ def format_evidence(pairs: Sequence[Pair], published: Agreement) -> str:
 
 def refresh_evidence(pairs: Sequence[Pair], published: Agreement) -> None:
     """Replace the list of :func:`format_evidence`."""
-    text = README.read_text(encoding="utf-8")
-    text = re.sub(r"(?m)^- \*\*Repair times.*\n(- .*\n)*", format_evidence(pairs, published), text)
-    README.write_text(text, encoding="utf-8")
+    for page in EVIDENCE_PAGES:
+        text = page.read_text(encoding="utf-8")
+        text = re.sub(r"(?m)^- \*\*Repair times.*\n(- .*\n)*", format_evidence(pairs, published), text)
+        page.write_text(text, encoding="utf-8")

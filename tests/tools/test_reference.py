@@ -2,18 +2,19 @@
 
 import csv
 import re
-import runpy
+from pathlib import Path
 
 import pytest
 from ruamel.yaml import YAML
 
+from docs._generate import validation
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated
 from tests.support.doc_examples import blocks
 from tests.tools import validation_figure
 from tests.tools.digests import SCENARIOS
 from tests.tools.evidence import read_published_pairs
-from tests.tools.readme import README, format_evidence
+from tests.tools.readme import EVIDENCE_PAGES, README, excerpt_purchase, format_evidence
 from tests.tools.reference import (
     REFERENCE,
     SHOWCASE,
@@ -54,24 +55,27 @@ def test_the_validation_table_covers_every_validation_and_has_no_failure():
 
 def test_the_readme_has_the_counts_of_the_testbed_and_the_validation_table():
     evidence = format_evidence(read_published_pairs(), count_agreement(row[1:] for row in read_predictions()))
-    assert evidence in README.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
+    for page in EVIDENCE_PAGES:
+        assert evidence in page.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
 
 
-def test_no_label_wraps_in_the_table_of_designs_of_the_readme():
-    (screen,) = (block.text for block in blocks(README) if "(current)" in block.text)
-    (table,) = (paragraph for paragraph in screen.split("\n\n") if "(current)" in paragraph)
-    assert re.findall(r"(?m)^ {4}\S.*", table) == [], "raise _TABLE_WIDTH in tests/tools/readme.py"
+def test_the_outputs_in_the_readme_fit_100_columns_and_its_table_ends_in_a_purchase():
+    table, verdict = (block.text for block in blocks(README) if block.language == "text")
+    assert max(map(len, (table + verdict).splitlines())) <= 100
+    assert "<- impossible" in verdict
+    # The text below the table says that ``pangu`` and ``hdfs`` cost the same.
+    assert re.search(r"Price of the purchase +- +(\S+) +\1 ", table)
+    assert re.search(r"\nBuy .* and use pangu\.\n\Z", table)
 
 
-def test_the_diagram_of_the_readme_shows_the_election_that_its_text_describes():
-    (diagram,) = (block.text for block in blocks(README) if block.language == "mermaid")
-    election = re.search(r"Note over (\w+): \+([\d.]+) ms: becomes the leader", diagram)
-    assert election, "the window of `feitian export sequence` ends before the election does"
-    participant, elapsed_ms = election.groups()
-    (machine,) = re.findall(rf"participant {participant} as .*<br/>(.*)", diagram)
-    text = README.read_text(encoding="utf-8")
-    assert f"`{machine}`" in text
-    assert f"after {float(elapsed_ms):.0f} ms" in text
+def test_the_excerpt_of_a_purchase_has_whole_rows_and_ends_with_what_to_buy():
+    screen = (
+        "Today's cluster is full.\nBuy 2 machines,\nfor $9.\nThe machines go to r0.\n\n"
+        "Rows that differ\n              a\n  Group\n    Loss      1\n    Loss      2\n      of racks\n    Price     3\n"
+    )
+    assert excerpt_purchase(screen, ["Price", "Loss of racks"]) == (
+        "          a\nPrice     3\nLoss      2\n  of racks\n\nToday's cluster is full.\nBuy 2 machines,\nfor $9.\n"
+    )
 
 
 def test_the_figure_shows_misses_and_counts_what_log_axes_cannot_show():
@@ -98,31 +102,42 @@ def test_the_validation_table_has_the_classes_of_the_scenarios():
     assert sorted(listed) == sorted(stated)
 
 
-@pytest.mark.slow
-def test_the_validation_page_counts_only_predictions_that_ran_as_holding(tmp_path):
-    table = tmp_path / "validation.csv"
-    table.write_text(
-        "scenario,quantity,class,published,simulated,tolerance,bound,accepted,unit,verdict,source,reason,version\n"
-        "mm1,held,prediction,10,11,2,,,,ok,a*b|c,,1\n"
+def render_validation_page(folder: Path, rows: str) -> str:
+    table = folder / "validation.csv"
+    header = "scenario,quantity,class,published,simulated,tolerance,bound,accepted,unit,verdict,source,reason,version\n"
+    table.write_text(header + rows, encoding="utf-8")
+    return validation.page(table)
+
+
+def test_the_validation_page_counts_only_rows_that_ran_as_holding(tmp_path):
+    page = render_validation_page(
+        tmp_path,
+        "mm1,held,prediction,10,11,2,,,,ok,s,,1\n"
         "mm1,missed,prediction,10,20,2,,20,,gap,s,why,1\n"
         "mm1,missed earlier,prediction,10,,2,,30,,left out,s,why,1\n"
         "mm1,skipped,prediction,10,,2,,,,left out,s,,1\n"
         "mm1,fitted,calibrated,10,10,2,,,,ok,s,,1\n"
         "mm1,badly fitted,calibrated,10,20,2,,20,,gap,s,why,1\n"
         "mm1,inexpressible,,10,,,,,,not expressed,s,why,1\n",
-        encoding="utf-8",
     )
-    page = runpy.run_path(str(SCENARIOS.parent / "docs" / "_generate" / "validation.py"))["page"](table)
-    summary, held, misses, not_run, sections = page.split("\n## ")
-    assert "6 reference values. Only 4 of them" in summary
-    assert "within tolerance: 1. Outside it: 2. Not run for this page: 1." in summary
-    assert re.findall(r"\| mm1 \| (.*?) \|", held) == ["held"]
-    assert re.findall(r"\| mm1 \| (.*?) \|", misses) == ["missed", "missed earlier", "badly fitted"]
-    assert "Two-sided predictions: 2, with 1 (50 %) within 25 %" in summary
-    assert "30 *(accepted)*" in misses
-    assert "mm1 (1)" in not_run
-    assert r"a\*b\|c" in sections
-    assert "inexpressible" in sections
+    summary, classes, scenarios = page.split("\n## ")
+    assert "6 reference values" in summary
+    assert "Version 1 made all results." in summary
+    counts = re.findall(r"(?m)^\| (\w+) \|.*\| (\d.*) \|$", classes)
+    assert counts == [("prediction", "1 of 4 (1 not run)"), ("calibrated", "1 of 2")]
+    assert "| prediction: 1 of 4 (1 not run); calibrated: 1 of 2 |" in scenarios
+
+
+def test_the_validation_page_names_the_scenarios_that_another_version_ran(tmp_path):
+    page = render_validation_page(
+        tmp_path,
+        "mm1,a,analytic,10,10,2,,,,ok,s,,2\n"
+        "testbed-etcd-1-0,a,recorded,10,10,2,,,,ok,s,,2\n"
+        "testbed-etcd-1-1,a,recorded,10,20,2,,,,FAILED,s,,2\n"
+        "mmc,a,analytic,10,10,2,,,,ok,s,,1\n",
+    )
+    assert "Version 2 made most results, but version 1 made those of `mmc`." in page
+    assert re.search(r"\| `testbed-etcd-\*` \|.*\| recorded: 1 of 2 \|", page)
 
 
 def test_no_figure_of_the_showcase_shows_the_markup_of_a_tick():
