@@ -5,7 +5,7 @@ Its queue holds SimPy events and plain timers. Every random draw comes from a :c
 Whatever a simulated process schedules belongs to its :class:`Owner` and ends with it. What happens is published as a
 :class:`Fact`, and tables, metrics, figures and the digest are computed from facts. This layer implements design rule 1
 (one clock), design rule 2 (the same digest), design rule 4 (a crash is total) and design rule 7 (models emit facts).
-All nine rules are in ``docs/explanation/architecture.md``.
+All ten rules are in ``docs/explanation/architecture.md``.
 """
 
 from feitian_sim.kernel.callbacks import Steps, noop

@@ -12,6 +12,42 @@ the cache in its state. Other masters serve their calls through a :class:`Reques
 A denial or an overload turns away one attempt, before the cache is consulted. A client reports it only if no earlier
 attempt may have run (:attr:`~feitian_sim.kuafu.call.CallError.may_have_run`).
 
+What a successor knows, and why some systems use no :class:`RetryCache` for it. The invariant CO2 checks the first four
+systems.
+
+- Pangu and Dayu: the cache, which is part of the replicated state.
+- ECS and ODPS: each answer, logged with its effect. A failover during a reboot, a migration, an attachment or a
+  detachment leaves the outcome unknown.
+- Fuxi: applications by name, and the latest 1,000 tokens of drains, returns, and stops that found no application. The
+  durable tokens must fit into one file of Nuwa, so a cache serves only within a term.
+- ACE: the tokens of releases, which are a field of the application's immutable record in Nuwa.
+- Zhongkui: nothing, and it answers that the outcome is unknown. It uses Kuafu's reply table, which is in a lower layer.
+- Nuwa: the answers to the numbered writes of each session, until the client confirms them. Nuwa is in a lower layer.
+- Shennong: each subscription with its epoch. Storing it again changes nothing. A replaced subscriber gets an unknown
+  outcome.
+- OTS and OSS: the outcome for each row, for ``ots.storage.dedup_window``. Outcomes expire by their dates, after which
+  an attempt is rejected. They move with their rows when a partition splits.
+- RDS: the last committed transaction of each connection. A retry is a new transaction, which starts only when the
+  earlier one can no longer commit.
+
+Fuxi does not store rejected submissions, nor ACE rejected releases: they follow from the request and the configuration.
+
+A request can be served long after its caller has given up, so no timeout is a fence. A server that drops what has
+expired in its own queue only sheds load. Besides the tokens, these guards stop late requests:
+
+- A registration with the FuxiMaster, or a chunk server's report, after its retry: the number of the call
+  (:mod:`.call_order`).
+- A drain or a return from a deposed controller of Dayu: its epoch (:mod:`.fencing`), which servers keep in memory.
+- A chunk's lease, or a periodic chunk report: a time on the master's clock, which a chunk server bounds by its last
+  heartbeat (``pangu/chunkserver/master_clock.py``).
+- A chunk server's registration has no date. Until it is answered, the server takes no lease from a new master, and no
+  new version of a random access file.
+- A request for a chunk of a file that has been replaced: the token of the file's creation, or its previous chunk.
+- A step of a write by an earlier primary: the chunk's version.
+- A JobMaster's claim of the snapshot of a job that has ended: the job's end record in Nuwa.
+
+``docs/explanation/limitations.md`` has the gaps of the contract.
+
 Sources: Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015; HDFS-4942.
 """
 
