@@ -2,25 +2,22 @@
 
 import csv
 import re
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
+from functools import cache
 from pathlib import Path
-from typing import Any
 
 from ruamel.yaml import YAML
 
-from feitian_sim.experiments.validation.agreement import count_agreement
-from feitian_sim.experiments.validation.validate import FAILED, GAP, LEFT_OUT, OK, count_verdicts
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.experiments.validation.validate import LEFT_OUT, OK
 from feitian_sim.scenario.validation_config import CLASSES
 
 ROOT = Path(__file__).resolve().parents[2]
 TABLE = ROOT / "results" / "reference" / "validation.csv"
 #: One line of the table, by column.
 Row = dict[str, str]
-_NUMBERS = ("Published", "Simulated", "Tolerance")
-_RESULTS = {OK: "holds", GAP: "known gap", FAILED: "**failed**", LEFT_OUT: "not run"}
 _SHOWS = {
-    "recorded": "the preset matches a small installation of the product, on slow links and without disks",
+    "recorded": "the preset matches a small installation of the product",
     "prediction": "the model matches a real system in this experiment",
     "bound": "the model does not contradict the measurement; such a bound is easy to meet",
     "calibrated": "the model can be made to match; it is no independent evidence",
@@ -30,155 +27,90 @@ _SHOWS = {
 
 
 def page(table: Path = TABLE) -> str:
-    """Return the page as Markdown: the conclusions, then a section for each validation in ``table``."""
+    """Return the page as Markdown: the rows of ``table`` that hold, by class and by scenario."""
     with table.open(encoding="utf-8", newline="") as file:
-        rows = list(csv.DictReader(file))
-    compared = [row for row in rows if row["class"]]
-    scenarios = _scenarios()
-    blocks = ["# Validation", *_conclusions(compared), *_predictions(compared), *_misses(compared), *_not_run(compared)]
-    blocks.append("## All validations")
-    for name in dict.fromkeys(row["scenario"] for row in rows):
-        blocks += _section(*scenarios[name], [row for row in rows if row["scenario"] == name])
+        rows = [row for row in csv.DictReader(file) if row["class"]]
+    blocks = [
+        "# Validation",
+        f"The validations compare the simulator with {len(rows)} reference values. "
+        "[The table of all rows](../results/reference/validation.csv) has each value with its source, its tolerance, the "
+        "simulated value and the likely cause of a miss. `feitian validate NAME` repeats one validation. "
+        "[What can be trusted](explanation/evidence.md) sums up the errors by kind of question.",
+        _describe_versions(rows),
+        "![Simulated against measured values of the predictions](../results/reference/validation.svg)",
+        "## By class",
+        "A row *holds* if it is within its tolerance, which this project chose. Most predictions extrapolate from a "
+        "calibrated point of the same experiment, and some recordings have guided the models.",
+        _format_classes(rows),
+        "## By scenario",
+        "A name that ends in `*` stands for the recordings of one product on the testbed.",
+        _format_scenarios(rows),
+    ]
     return "\n\n".join(blocks) + "\n"
 
 
-def _scenarios() -> dict[str, tuple[str, dict[str, Any]]]:
-    """The name for ``feitian validate`` and the keys of each validation, by the name of the scenario."""
-    paths = (ROOT / "scenarios" / "validation").glob("*.yaml")
-    documents = {path.stem: YAML(typ="safe").load(path) for path in paths}
-    return {keys["name"]: (stem, keys) for stem, keys in documents.items()}
-
-
-def _is_miss(row: Row) -> bool:
-    """Whether the row is outside its tolerance. A known gap counts even if it was not run for this table."""
-    return row["verdict"] in (GAP, FAILED) or bool(row["accepted"])
-
-
-def _is_unknown(row: Row) -> bool:
-    return row["verdict"] == LEFT_OUT and not _is_miss(row)
-
-
-def _conclusions(rows: list[Row]) -> list[str]:
-    predictions = [row for row in rows if row["class"] == "prediction"]
-    held = [row for row in predictions if row["verdict"] == OK]
-    recordings = [row for row in rows if row["class"] == "recorded"]
-    counts = count_verdicts((row["class"], GAP if _is_miss(row) else row["verdict"]) for row in rows)
-    agreement = count_agreement(
-        (float(row["published"]), float(row["simulated"]) if row["simulated"] else None)
-        for row in predictions
-        if row["verdict"] != LEFT_OUT
+def _describe_versions(rows: list[Row]) -> str:
+    """Name the version that made most results, and the scenarios whose results another version made."""
+    (usual, _), *others = Counter(row["version"] for row in rows).most_common()
+    if not others:
+        return f"Version {usual} made all results."
+    exceptions = (
+        f"version {version} made those of "
+        + " and ".join(dict.fromkeys(f"`{row['scenario']}`" for row in rows if row["version"] == version))
+        for version, _ in others
     )
-    return [
-        f"The simulator is compared with {len(rows)} reference values. Only {len(predictions)} of them are predictions "
-        f"of published measurements. **Predictions within tolerance: {len(held)}. "
-        f"Outside it: {sum(map(_is_miss, predictions))}. Not run for this page: {sum(map(_is_unknown, predictions))}.**",
-        str(agreement),
-        f"Another {len(recordings)} are [recordings of real systems](how-to/run-the-testbed.md), of which "
-        f"{sum(row['verdict'] == OK for row in recordings)} are within tolerance. Some have guided the models.",
-        "![Simulated against measured values of the predictions](../results/reference/validation.svg)",
-        "Use the simulator to compare designs and to study trends. Before you rely on an absolute throughput, latency or "
-        "job time, calibrate the scenario against a measurement of your own system. Most predictions extrapolate from a "
-        "calibrated point of the same experiment, and this project chose the tolerances. A behaviour that has no "
-        "prediction or recording below has not been compared with a real system. "
-        "[What can be trusted](explanation/evidence.md) sums up these rows by kind of question.",
-        _table(
-            ("Class", "The reference value is", "Agreement shows that", "Rows", "Hold", "Do not hold", "Not run"),
-            (
-                (name, meaning, _SHOWS[name], sum(counts[name].values()), *(counts[name][v] for v in (OK, GAP, LEFT_OUT)))
-                for name, meaning in CLASSES.items()
-            ),
-        ),
-        f"The results are from version {', '.join(sorted({row['version'] for row in rows}))}. A simulated value marked "
-        "*(accepted)* was not run for this page: it is the value at which a known gap was accepted.",
-    ]
-
-
-def _predictions(rows: list[Row]) -> list[str]:
-    held = [row for row in rows if row["class"] == "prediction" and row["verdict"] == OK]
-    cells = [(row["scenario"], _text(row["quantity"]), *_numbers(row)) for row in held]
-    return ["## Predictions that hold", _table(("Validation", "Quantity", *_NUMBERS), cells)]
-
-
-def _misses(rows: list[Row]) -> list[str]:
-    blocks = ["## What does not hold"]
-    titles = {
-        "recorded": "Recordings",
-        "prediction": "Predictions",
-        "calibrated": "Outside the tolerance even after calibration",
-    }
-    for name, title in titles.items():
-        cells = [
-            (row["scenario"], _text(row["quantity"]), *_numbers(row), _text(row["reason"]))
-            for row in rows
-            if row["class"] == name and _is_miss(row)
-        ]
-        blocks += [f"### {title}", _table(("Validation", "Quantity", *_NUMBERS, "Likely cause"), cells)]
-    others = [row for row in rows if row["class"] in ("bound", "program", "analytic") and _is_miss(row)]
-    return [*blocks, "### Differences from bounds, formulas and other programs", _by_validation(others)]
-
-
-def _not_run(rows: list[Row]) -> list[str]:
-    return [
-        "## Not run",
-        "A row without a result is no evidence either way. It is left out if its validation is slow and only the quick "
-        "ones were run, or if it needs a published data file that was missing. `feitian validate NAME` runs it.",
-        _by_validation([row for row in rows if _is_unknown(row)]),
-    ]
-
-
-def _by_validation(rows: list[Row]) -> str:
-    names = [row["scenario"] for row in rows]
     return (
-        f"Rows by validation: {', '.join(f'{n} ({names.count(n)})' for n in dict.fromkeys(names))}." if rows else "None."
+        f"Version {usual} made most results, but {', and '.join(exceptions)}. Another version may give other values: "
+        "[Limitations](explanation/limitations.md) lists the misses that are known."
     )
 
 
-def _section(stem: str, keys: dict[str, Any], rows: list[Row]) -> list[str]:
-    blocks = [
-        f"### {keys['name']}",
-        f"**{_text(keys['question'])}**",
-        *([_text(keys["description"])] if "description" in keys else []),
-        f"Source: {_text(keys['validation']['source'])}. To repeat it: `feitian validate {stem}`.",
-        _table(
-            ("Quantity", "Class", *_NUMBERS, "Result", "Source"),
-            (
-                (_text(row["quantity"]), row["class"], *_numbers(row), _result(row), _text(row["source"]))
-                for row in rows
-                if row["class"]
-            ),
+def _format_classes(rows: list[Row]) -> str:
+    return _format_table(
+        ("Class", "The reference value is", "Agreement shows that", "Rows that hold"),
+        (
+            (name, meaning, _SHOWS[name], _format_count(of_class))
+            for name, meaning in CLASSES.items()
+            if (of_class := [row for row in rows if row["class"] == name])
         ),
-    ]
-    for title, has_class in (("Known gaps:", True), ("Published values that the model cannot express:", False)):
-        quantities: dict[str, list[str]] = {}
-        for row in rows:
-            if row["reason"] and bool(row["class"]) == has_class:
-                quantities.setdefault(row["reason"], []).append(_text(row["quantity"]))
-        if quantities:
-            blocks += [title, "\n".join(f"- *{'; '.join(names)}*: {_text(why)}" for why, names in quantities.items())]
-    return blocks
+    )
 
 
-def _result(row: Row) -> str:
-    return _RESULTS[GAP if row["verdict"] == LEFT_OUT and _is_miss(row) else row["verdict"]]
+def _format_scenarios(rows: list[Row]) -> str:
+    groups: defaultdict[tuple[str, str], list[Row]] = defaultdict(list)
+    for row in rows:
+        groups[_describe_scenario(row["scenario"])].append(row)
+    lines = []
+    for (name, question), group in groups.items():
+        counts = (
+            f"{class_}: {_format_count(of_class)}"
+            for class_ in CLASSES
+            if (of_class := [row for row in group if row["class"] == class_])
+        )
+        lines.append((f"`{name}`", _escape(question), "; ".join(counts)))
+    return _format_table(("Validation", "Question", "Rows that hold"), lines)
 
 
-def _numbers(row: Row) -> tuple[str, str, str]:
-    def shown(column: str) -> str:
-        return format_quantity(float(row[column]) if row[column] else None, row["unit"])
-
-    is_accepted = row["verdict"] == LEFT_OUT and _is_miss(row)
-    simulated = f"{shown('accepted')} *(accepted)*" if is_accepted else shown("simulated")
-    # A statistical tolerance is known only after the run.
-    tolerance = f"± {shown('tolerance')}" if row["tolerance"] else "-"
-    return shown("published"), simulated, "at most the published value" if row["bound"] else tolerance
+@cache
+def _describe_scenario(name: str) -> tuple[str, str]:
+    """Return the name and the question of a scenario's line. The recordings of one product share a line."""
+    if testbed := re.match(r"testbed-\w+-", name):
+        return f"{testbed[0]}*", "Does the preset match the recordings?"
+    keys = YAML(typ="safe").load(ROOT / "scenarios" / "validation" / f"{name}.yaml")
+    return name, keys["question"]
 
 
-def _text(text: str) -> str:
+def _format_count(rows: list[Row]) -> str:
+    """Say how many of the rows hold. A known gap is a miss even if it was not run for this table."""
+    held = sum(row["verdict"] == OK for row in rows)
+    not_run = sum(row["verdict"] == LEFT_OUT and not row["accepted"] for row in rows)
+    return f"{held} of {len(rows)}" + (f" ({not_run} not run)" if not_run else "")
+
+
+def _escape(text: str) -> str:
     """Escape plain text for Markdown: formulas contain ``*``, ``_`` and ``|``."""
     return re.sub(r"([\\`*_\[\]<>|$])", r"\\\1", " ".join(text.split()))
 
 
-def _table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
-    body = list(rows)
-    lines = (columns, ["---"] * len(columns), *body)
-    return "\n".join(f"| {' | '.join(map(str, line))} |" for line in lines) if body else "None."
+def _format_table(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    return "\n".join(f"| {' | '.join(line)} |" for line in (columns, ["---"] * len(columns), *rows))

@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
+from ruamel.yaml import YAML
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
@@ -336,3 +337,17 @@ def test_a_variant_can_unset_a_key(queue: Path) -> None:
     with queue.open("a", encoding="utf-8") as file:
         file.write(VARIANTS.replace('{"load[0].service"', '{cluster.zones: null, "load[0].service"'))
     assert [row.ok for row in validate(queue, quick=True, data=(), listener=None)][1]
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=False, raises=AssertionError, reason="0.0417, not 0.00723: see docs/explanation/limitations.md")
+def test_a_burst_among_5000_servers_destroys_an_lrc_under_copysets_as_rarely_as_theory_says(tmp_path: Path) -> None:
+    """One row of the validation ``bursts-large``, which takes minutes as a whole."""
+    (shipped,) = (path for path in list_validation_files() if path.stem == "bursts-large")
+    keys = YAML(typ="safe").load(shipped)
+    name = "LRC 12 2 2 MR copyset P10perm P any loss (N=5000, F=50)"
+    keys["validation"]["quantities"] = [row for row in keys["validation"]["quantities"] if row["quantity"] == name]
+    path = tmp_path / shipped.name
+    YAML(typ="safe").dump(keys, path)
+    (row,) = (row for row in validate(path, quick=False, data=(), listener=None) if row.quantity == name)
+    assert row.ok, row.simulated

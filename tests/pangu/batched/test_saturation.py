@@ -75,7 +75,7 @@ def test_backfills_beside_writes_take_as_long_in_both_models():
 
 
 _TOO_FAST = pytest.mark.xfail(
-    strict=True, raises=AssertionError, reason="26 % too fast, and 3 % too few bytes: see accuracy.md"
+    strict=True, raises=AssertionError, reason="26 % too fast, and 3 % too few bytes: see limitations.md"
 )
 
 
@@ -178,11 +178,19 @@ def test_weights_do_not_change_the_rise_of_latency_during_repair():
 
 
 def test_weights_do_not_lengthen_a_drain():
-    """Slots alone limit these moves. With the default throttle, docs/explanation/accuracy.md has an open finding."""
+    """Slots alone limit these moves. The next test has the default throttle."""
     throttle = "pangu.repair={per_cluster: 200, dispatch_cost: 1.9s}"
     single_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow", throttle)
     weighted_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow", throttle, "pangu.max_pieces=102400")
     assert weighted_s == pytest.approx(single_s, rel=0.1)
+
+
+@pytest.mark.release
+@pytest.mark.xfail(strict=False, raises=AssertionError, reason="7 to 16 % too long: see docs/explanation/limitations.md")
+def test_weights_do_not_lengthen_a_drain_under_the_default_throttle():
+    single_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow")
+    weighted_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow", "pangu.max_pieces=102400")
+    assert weighted_s == pytest.approx(single_s, rel=0.05)
 
 
 @pytest.mark.release
@@ -262,7 +270,7 @@ def test_large_replicated_writes_slow_a_repair_as_much_in_both_models():
 
 
 @pytest.mark.release
-@pytest.mark.xfail(strict=True, reason="the batched repair is a fifth too short: see docs/explanation/accuracy.md")
+@pytest.mark.xfail(strict=True, reason="the batched repair is a fifth too short: see docs/explanation/limitations.md")
 def test_two_closed_readers_on_each_disk_slow_a_repair_as_much_in_both_models():
     readers = "load=[{kind: read, read_size: 64MiB, start: 8s, clients: 64}]"
     explicit_s = measure_mean(REPAIR_S, "reads-as-large-as-copies", readers, "pangu.model=explicit")

@@ -49,6 +49,14 @@ def test_the_models_agree_on_a_repair_beside_a_shuffle_and_a_scan():
     assert [comparison.status for comparison in trial.comparisons["data jobs"]] == ["agrees"] * 3
 
 
+@pytest.mark.release
+@pytest.mark.xfail(strict=False, raises=AssertionError, reason="40 % too short: see docs/explanation/limitations.md")
+def test_the_models_agree_on_a_job_during_which_a_machine_crashes():
+    trial = Trial(draw_data_jobs(Random(35)))
+    assert not list(check_job_times(trial))
+    assert {comparison.status for comparison in trial.comparisons["data jobs"]} == {"agrees"}
+
+
 def test_batched_writers_on_one_machine_start_on_different_disks():
     write = {"write": {"instances": 4, "output": {"to": "pangu", "bytes": "512MiB"}}}
     trial = create_trial(describe_load("write", 2, write), racks=3, disks=4)
