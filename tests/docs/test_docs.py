@@ -36,9 +36,6 @@ from tests.support.doc_examples import Block, Command, blocks, commands, parse
 from tests.support.paths import REPOSITORY
 
 MINIMAL = {"name": "fragment", "duration": "1h", "cluster": {"racks": 5, "machines_per_rack": 4}}
-_PAGES_IN_CI = [
-    REPOSITORY / name for name in ("README.md", "docs/tutorials/first-recovery.md", "docs/tutorials/first-comparison.md")
-]
 
 
 def pages() -> list[Path]:
@@ -161,15 +158,7 @@ def test_examples_parse_and_lint(page: Path) -> None:
 
 @pytest.mark.release
 @pytest.mark.usefixtures("_empty_folder")
-@pytest.mark.parametrize(
-    "page",
-    [
-        pytest.param(page, marks=() if page in _PAGES_IN_CI else pytest.mark.release)
-        for page in pages()
-        if simulates(page)
-    ],
-    ids=page_id,
-)
+@pytest.mark.parametrize("page", [page for page in pages() if simulates(page)], ids=page_id)
 def test_examples_run(page: Path) -> None:
     follow(page, simulate=True)
 

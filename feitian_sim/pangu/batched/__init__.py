@@ -34,5 +34,5 @@ Map
 - :mod:`.loads` draws their arrivals, cuts a run into windows, and lets requests and copies slow each other.
 
 ``make accuracy`` compares it with the explicit model on random scenarios. ``docs/explanation/accuracy.md`` has the
-results, and ``docs/explanation/systems/pangu.md`` lists how the models differ.
+results, and ``docs/explanation/batched-model.md`` lists how the models differ.
 """
