@@ -39,7 +39,7 @@ NOT_REACHED = {
     "hardware.config:ClusterConfig": "added costs machine_list",
     "hardware.config:MachineConfig": "gpu price_usd",
     "hardware.disk.models:DiskGroup": "raw_tb_usd",
-    "pangu.config.cell:DatasetConfig": "fill filled_by",
+    "pangu.config.cell:DatasetConfig": "fill filled_by growth",
     "replog.config:ReplogConfig": "quorums",
     "scenario.model:Scenario": "baseline calibrated description durability expect expected_failures expected_warnings "
     "conditions variant_names variants "
@@ -151,7 +151,7 @@ _READ_ELSEWHERE = (
     "pangu.dataset.fill", "pangu.dataset.filled_by", "pangu.coding.stripe_unit",
     "pangu.repair.map_interval", "pangu.repair.rack_needs_operator",
     # By the assessment of a design.
-    "cluster.costs", "cluster.machine.price_usd", "pangu.survey.fill_limit",
+    "cluster.costs", "cluster.machine.price_usd", "pangu.survey.fill_limit", "pangu.dataset.growth",
 )  # fmt: skip
 
 

@@ -11,8 +11,7 @@ The code blocks of a page run in order in one empty folder, without the reposito
   ``.venv/bin/``, which needs a checkout.
 - Other ``text`` blocks are output, and are not checked.
 
-The fast tier does all of this except what simulates. The slow tier simulates the pages that a new user reads first,
-and the release tier the others.
+The slow tier does all of this except what simulates, and the release tier simulates.
 """
 
 import ast

@@ -21,7 +21,7 @@ from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.data.variants import Variants
 from feitian_sim.report.figures.drawing.builder import find_base_unit
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run import FIGURES, repair
+from feitian_sim.report.figures.run import FIGURES, goodput, repair
 from feitian_sim.report.figures.study import overlays, recovery
 from feitian_sim.report.figures.study.catalogue import OVERLAYS
 from feitian_sim.scenario import Loaded
@@ -74,8 +74,11 @@ def collect_lines(result: RunResult, figure: str) -> dict[tuple[str, str], Serie
         # Its other panels are those of other figures.
         repair.repair_panel(cast("Any", recorder), data)
         return recorder.lines
-    with patch.multiple(
-        sys.modules[draw.__module__], FigureBuilder=recorder, draw_timeline=_Sink(), paper_style=ExitStack
+    with (
+        patch.multiple(
+            sys.modules[draw.__module__], FigureBuilder=recorder, draw_timeline=_Sink(), paper_style=ExitStack
+        ),
+        patch.object(goodput, "RunVariants", lambda *_: _build_variants(result, [Point(())])),
     ):
         draw(data, 3.5, False)
     return recorder.lines
@@ -88,8 +91,8 @@ def _build_lookup(result: RunResult) -> FactLookup:
     return lookup
 
 
-def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str]) -> dict[str, _Recorder]:
-    """Draw the figures that runs and studies share. The run stands for each of ``points``."""
+def _build_variants(result: RunResult, points: list[Point]) -> Variants:
+    """Return a study in which the run stands for each of ``points``."""
     lookup, variants = _build_lookup(result), Variants(Path())
     runs = [reduce_tables(result.tables, [*lookup.request_kinds(), *lookup.list_binned_kinds()])]
     vars(variants).update(
@@ -99,6 +102,12 @@ def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str
         read_runs=lambda _: runs,
         read_shortfalls=lambda _: [],
     )
+    return variants
+
+
+def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str]) -> dict[str, _Recorder]:
+    """Draw the figures that runs and studies share."""
+    variants = _build_variants(result, points)
     recorders = {name: _Recorder() for name in names}
     with (
         patch.multiple(overlays, draw_time_axis=_Sink(), paper_style=ExitStack),
