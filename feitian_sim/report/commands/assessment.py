@@ -27,6 +27,7 @@ from feitian_sim.report.sections.purchase import (
     tabulate_settings,
 )
 from feitian_sim.report.sections.single_runs import TITLE
+lazy from feitian_sim.experiments.planning.purchase.columns import TODAY
 lazy from feitian_sim.report.figures.study.designs import DesignPlots, draw_designs
 
 if TYPE_CHECKING:
@@ -115,7 +116,7 @@ def _tabulate_single_runs(folder: Path, table: DesignTable) -> Table:
         list_cells([column.assessments[number]], table.assumptions, forecast=column.forecast)
         for column, number in layouts
     ]
-    rows = [Row(["All measurements", *(_link_layout(folder, column, number) for column, number in layouts)])]
+    rows = [Row(["All measurements", *(_link_layout(folder, table, column, number) for column, number in layouts)])]
     if layout_count > 1:
         rows += [
             Row([capitalize(format_label(table, row)), *format_cells(row, [each.get(row.name) for each in cells])])
@@ -135,8 +136,9 @@ def _tabulate_single_runs(folder: Path, table: DesignTable) -> Table:
     )
 
 
-def _link_layout(folder: Path, column: Column, number: int) -> Cell:
-    path = run_folder(Path("runs", "designs", Point(tuple(column.axes.items())).folder), number) / "design.json"
+def _link_layout(folder: Path, table: DesignTable, column: Column, number: int) -> Cell:
+    point = Point(tuple(column.axes.items())) if column in table.candidates else TODAY
+    path = run_folder(Path("runs", "designs", point.folder), number) / "design.json"
     return Cell(path.name, link=path.as_posix()) if (folder / path).is_file() else Cell(NO_VALUE)
 
 

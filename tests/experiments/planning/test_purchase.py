@@ -19,6 +19,7 @@ from feitian_sim.kernel.number_format import MONTHS, format_quantity
 from feitian_sim.pangu.config.growth import parse_growth
 from feitian_sim.report.build import build_report
 from feitian_sim.report.model import Priority, Table, Text
+from feitian_sim.report.sections.single_runs import TITLE
 from feitian_sim.scenario import load
 
 USABLE = "design.usable_bytes"
@@ -197,6 +198,9 @@ def test_the_report_opens_with_the_decision_and_has_no_ids(two_codes):
     assert "design.tolerated_disks_count" not in rows.metrics
     assert not re.search(r"design\.\w", " ".join([*decision.sentences, rows.legend]))
     assert [str(tile.value) for tile in report.tiles][1:3] == ["1", "$1,200"]
+    (single_runs,) = (section for section in report.sections if section.title == TITLE)
+    links = [two_codes.directory / cell.link for cell in single_runs.rows[0].cells[1:]]
+    assert [json.loads(link.read_text())["purchase"] is None for link in links] == [True, False, False]
     data = two_codes.plot("capacity").data()
     assert set(data.y[data.series == "capacity with coded"]) == {two_codes.table.loc[USABLE, "coded"]}
 
@@ -255,6 +259,18 @@ CASE = {
     "pangu": {"redundancy": "rs-4-2", "spread": {"rack": 1}},
     "dataset": {"bytes": "1500TB", "growth": "4%/month"},
 }
+
+
+@pytest.mark.release
+def test_a_capacity_with_room_for_a_machine_only_is_no_purchase(tmp_path):
+    """Today's 2.05 PB exceed the 1.9 PB of half a year, but six racks cannot rebuild a rack of rs-4-2."""
+    results = assess(write(tmp_path, **CASE), buy_for="6months")
+    today, bought = results.designs.columns
+    assert today.cells[UNTIL_FULL].qualifier == "room for a machine only"
+    assert re.search("--buy racks.*--incidents machine", bought.rejection_reason)
+    assert not results.recommended
+
+
 LIST = "name,rack,disks,fill\n" + "".join(f"h{n},{'AAABBCCDDDE'[n]},{2 + 2 * (n % 2)},{40 + n}%\n" for n in range(11))
 DENSE = {"machines": [{"name": "dense", "racks": 0, "machine": {"disks": 6}}], "added": {"kind": "dense"}}
 #: The scenario, the options, and the machines by hand.

@@ -375,8 +375,8 @@ def _diagnose_rejections(table: DesignTable, context: Context) -> Iterator[Diagn
     for column in table.columns:
         if column.rejection_reason in failures:
             yield create_failure(f"{column.label}: {column.rejection_reason}")
-        elif column.rejection_reason and table.buy_for_s is not None and column in table.candidates:
-            design = f"with {column.name}, " if len(table.candidates) > 1 else ""
+        elif column.rejection_reason and table.buy_for_s is not None:
+            design = f"with {column.name}, " if len(table.candidates) > 1 or column not in table.candidates else ""
             yield create_warning("variant-refused", design + column.rejection_reason, subject=column.name)
         elif column.rejection_reason:
             message = f"{column.name} is rejected: {column.rejection_reason}"
