@@ -2,8 +2,9 @@
 
 import json
 import os
-import time
+import select
 from contextlib import closing
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import Any
@@ -20,6 +21,7 @@ from feitian_sim.experiments.studies.runner import _Runner
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.scenario import load
+from tests.support.timing import HANG_TIMEOUT_S
 
 pytestmark = pytest.mark.slow
 
@@ -141,7 +143,7 @@ def test_the_error_of_a_worker_is_raised_after_the_earlier_results() -> None:
 @pytest.mark.slow
 def test_fail_fast_does_not_wait_for_the_earlier_results() -> None:
     with pytest.raises(ValueError, match="non-negative"):
-        next(map_in_workers(time.sleep, [60, -1], jobs=2, fail_fast=True))
+        next(map_in_workers(partial(select.select, [], [], []), [HANG_TIMEOUT_S, -1], jobs=2, fail_fast=True))
 
 
 @pytest.mark.slow

@@ -80,7 +80,7 @@ def build_new_report(folder):
 
 @pytest.mark.slow
 def test_a_new_kind_of_study_needs_no_printer_and_no_template(tmp_path, monkeypatch):
-    monkeypatch.setitem(KINDS, "new", f"{__name__}:NewKind")
+    monkeypatch.setitem(KINDS, "new", lambda: NewKind)
     file = tmp_path / "new.yaml"
     file.write_text("name: new\nduration: 1s\ncluster: {racks: 1, machines_per_rack: 1}\n")
     folder = run_study(StudyRequest(params=NewKind(), scenario=file), Execution(tmp_path, render=write_page)).directory
