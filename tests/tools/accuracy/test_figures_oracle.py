@@ -43,8 +43,8 @@ def test_right_figures_have_no_finding(reads):
 @pytest.mark.parametrize(
     ("module", "function", "distort", "cause"),
     [
-        (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure shows reads that no disk served"),
-        (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
+        (overlays, "average_steps", lambda y: np.roll(y, 3), "the throughput figure shows reads that no disk served"),
+        (overlays, "average_steps", lambda y: np.roll(y, 3), "the throughput figure misses reads that the disks served"),
         (overlays, "average_steps", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
         (traffic, "trace_counter_rate", lambda y: np.full_like(y, y.mean()), "the traffic figure exceeds the counters"),
         (overlays, "average_steps", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
