@@ -106,9 +106,9 @@ class BurstSampler:
         for count, of_one in chances.items():
             of_any[count, : count + 1] = [math.comb(count, hits) * float(each.sum()) for hits, each in enumerate(of_one)]
         sums = np.cumsum(of_any[counts] * (np.arange(side) >= needed[:, np.newaxis]))
-        most_pieces = int(np.flatnonzero(bursts.sizes)[-1]) * int(np.bitwise_count(masks).max())
+        max_pieces = int(np.flatnonzero(bursts.sizes)[-1]) * int(np.bitwise_count(masks).max())
         #: Whether it is certain that no burst destroys a row.
-        self.is_harmless = not sums[-1] and (is_all or most_pieces < scheme.fewest_fatal)
+        self.is_harmless = not sums[-1] and (is_all or max_pieces < scheme.fewest_fatal)
         points = np.sort(stream.uniforms(draws if sums[-1] else 0))
         drawn, hits = np.divmod(np.searchsorted(sums, points * sums[-1], side="right"), side)
         keys = stream.uniforms(len(drawn) * (side - 1)).reshape(-1, side - 1) + (masks[drawn] == 0)

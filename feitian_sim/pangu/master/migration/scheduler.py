@@ -1,4 +1,4 @@
-"""Gives the four kinds of moves their turns, and tells them of the ends of moves."""
+"""Gives the four kinds of moves their turns, and notifies them of the ends of moves."""
 
 from collections.abc import Callable
 
