@@ -1,7 +1,7 @@
 """``feitian why``: traces an event in a finished run back to its root cause.
 
 Runs are deterministic, so causes are recorded in a replay, and ordinary runs have no recording overhead. The replay ends
-soon after the event, unless the chain has a call that is still unanswered: a late answer tells what held the server up.
+soon after the event, unless the chain has a call that is still unanswered: a late answer shows what held the server up.
 """
 
 from collections.abc import Callable

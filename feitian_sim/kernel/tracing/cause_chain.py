@@ -43,7 +43,7 @@ class CauseChains:
     def __init__(self, causes: Causes, loads: tuple[str, ...]) -> None:
         self._causes = causes
         self._loads = loads
-        #: Whether a chain has met a call without an answer. It may then change if the run goes on.
+        #: Whether a chain has met a call without an answer. It may then change if the run continues.
         self.has_met_open_call = False
         calls = causes.calls
         self._callers, self._sent, self._ended = (
