@@ -2,6 +2,17 @@
 
 Needs PySpark and Java, and about two CPU minutes: ``python -m tests.tools.sql_costs``. Rows are generated in memory, so
 that no time is spent on a storage format. Each query counts with the fastest of its runs, after the JIT compiler's work.
+
+On one core of a shared Xeon at 2 GHz, Spark 3.5 took these times, in ns:
+
+- ``expression``: 1.7.
+- ``pattern``: 1,352 for ``regexp_extract``.
+- ``hash_insert``: 214 in a join.
+- ``hash_probe``: 101 for a grouped row, and 51 for a row of a map join's large side.
+- ``pair``: 11.2 with three expressions.
+- ``compare``: 48 in a sort, and 31 in a shuffle join.
+- ``window``: 2,658 with its sort.
+- ``shuffle``: 512 with 16 bytes of ``exchange``.
 """
 
 import importlib

@@ -1,4 +1,12 @@
-"""The oracle of physical bounds: capacities, Little's law, and the minimum speed of background copies."""
+"""The oracle of physical bounds: capacities, Little's law, and the minimum speed of background copies.
+
+In every interval, the bytes that cross a disk, NIC, uplink or zone link fit its capacity. Little's law holds. Without
+clients, repairs, drains and rebalancing run at half or more of some limit. No job ends before its bytes can have
+crossed the disks and links.
+
+The facts of the batched model name no endpoints, so the oracle checks its disks and NICs only together. Each batched
+run checks the single ones from its own counters.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,11 @@
-"""The differential oracle: each shortcut against the full mechanism, on the same scenario."""
+"""The differential oracle: each shortcut against the full mechanism, on the same scenario.
+
+Busy hardware exempts a comparison, except under the oracles ``saturated-repair`` and ``latency-in-repair``. A
+percentile is left out where a few requests more or fewer would change it tenfold.
+
+To test a new shortcut of a model, add a row to ``SHORTCUTS``. To accept a difference that must remain, add a
+``ByDesign`` entry, which exempts only the runs that print its warning.
+"""
 
 import re
 from collections.abc import Callable, Iterator, Mapping

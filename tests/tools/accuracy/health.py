@@ -1,6 +1,9 @@
 """The oracles "a run without faults starts and ends healthy, and set-up is in no metric" and "nothing stays down".
 
 They take the scenarios of services and loads, whose only load is light and named ``users``, and make it steady.
+
+Without faults, a workload that starts with the run has the metrics of one that starts a minute later. Long after
+temporary faults, nothing is degraded and no outage is open.
 """
 
 import json

@@ -2,6 +2,8 @@
 
 The stated rate is computed here from the keys as the guide defines them, without the simulator's curves and drivers. It
 is compared with the starts of the requests that clients report, in every span between two points of a grid.
+
+Batched runs that sample their requests are left out.
 """
 
 import math

@@ -1,4 +1,9 @@
-"""The metamorphic oracle: changes of a scenario whose effect is known without knowing the answer."""
+"""The metamorphic oracle: changes of a scenario whose effect is known without knowing the answer.
+
+Doubling cluster and load keeps the latency. Doubling the limit that the metrics name helps, or moves the limit.
+Lengthening a run after its workloads have stopped changes no rate and no bottleneck. A mix has only the operations that
+it names. Less data never costs much more CPU time.
+"""
 
 import gc
 import json

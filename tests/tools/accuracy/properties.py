@@ -1,4 +1,9 @@
-"""Properties of the batched Pangu that need no explicit model, and so are also checked on large clusters."""
+"""Properties of the batched Pangu that need no explicit model, and so are also checked on large clusters.
+
+Four times ``pangu.request_budget`` or ``pangu.max_pieces`` changes no answer beyond the tolerances. An empty subclass
+of a placement policy gives the metrics of its parent. A slowdown of d seconds delays a repair without clients by at
+most about d. No uplink or zone link carries more than its capacity.
+"""
 
 import json
 import tempfile

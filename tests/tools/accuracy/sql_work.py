@@ -2,6 +2,9 @@
 
 It shrinks the tables of a scenario, generates rows that have their statistics, and runs the queries on both forms. The
 costs of starting an instance and of scanning are set to zero, because they would hide all others.
+
+A query pays at least 1 ns for each row that its joins and filters produce. Its CPU time and input by size are within
+15 % of those on generated rows.
 """
 
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,19 @@
-"""Runs a long operation without and with a failover of its master, and compares what it has reached."""
+"""Runs a long operation without and with a failover of its master, and compares what it has reached.
+
+A master is killed or paused at a random time between the start and the end of the operation. Both runs must end equally
+healthy, and with the same goal reached; the duration may change. The operations, their masters and their goals are:
+
+- Repair, drain, rebalancing, backfill, coding (Pangu, in both models): The stored, missing and misplaced shards, the
+  drained servers, the erasure-coded share and the state of balancing. Under ``crush``, the shards on each disk.
+- Rollout (Dayu): Its outcome, and the upgraded processes.
+- Job (Fuxi, the job's own, Pangu, Nuwa): Its outcome, and the number of output files.
+- Live migration, evacuation of a host (ECS, Dayu, Fuxi, Pangu): The instances have moved without a reboot, and the host
+  stays closed.
+- Release of an application (ACE, ECS): Its outcome, and the number of instances.
+- Query that overwrites a table (ODPS, Fuxi, Pangu): Its outcome, and the number of files.
+
+``feitian check`` covers the failovers of OTS, OSS and RDS.
+"""
 
 import json
 from collections.abc import Callable

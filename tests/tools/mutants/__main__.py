@@ -3,6 +3,22 @@
 ``python -m tests.tools.mutants [--quick] [--beginnings N] [--seeds N] [--no-shrink] [--no-replay] [--ablate] [--resume]
 [--jobs N] [ID ...]``. Exit code 1 when a bug is not caught, its code never ran, a seed fails without the bug, its shrunk
 scenario does not fail again, or an invariant finds nothing and has no justification.
+
+The table has a row for each bug, with these columns and marks:
+
+- caught: The number of hunts that found the bug, of five hunts with independent first seeds.
+- by: The invariants that found the bug. ``!`` marks an invariant that was not expected to find it.
+- seeds: The number of seeds until the bug was found: the median and the worst.
+- faults, ops: The faults and operations that were left in the scenario after shrinking.
+- replays: How often ``feitian run`` on the shrunk scenario violated the same invariant, in this process and in others.
+- ``DIRTY``: The scenario also fails without the bug.
+- ``NEVER RAN``: The check does not run the wrong code. This is a failure of the check.
+- ``*``: With ``--ablate``, the hunt is repeated without the invariant that found the bug. No other invariant found it
+  within the seeds that were run.
+
+Below the table are the bugs that no invariant could notice in this simulator, each with the reason, and the entries of
+the catalogue whose mechanism is not simulated. The last line is the share of the published bugs that was found at the
+first try.
 """
 
 import argparse

@@ -1,4 +1,30 @@
-"""A real Ceph: one monitor and one manager on the hub, and OSDs that keep their objects in memory or in BlueStore."""
+"""A real Ceph: one monitor and one manager on the hub, and OSDs that keep their objects in memory or in BlueStore.
+
+Besides addresses, folders, logging and the fields of the experiment, these settings differ from the defaults. The
+scenario states those that are marked with †.
+
+- ``mon_osd_down_out_interval`` †: 30 s (default: 600 s). Shortens the wait.
+- ``osd_min_pg_log_entries``, ``osd_max_pg_log_entries``, ``osd_pg_log_trim_min``: 5, 5, 1 (default: 250, 10,000, 100).
+  A young pool is backfilled, as an old one would be. **Recovery from the log is not tested.**
+- ``osd_objectstore``, ``memstore_device_bytes`` †: ``memstore``, 4 GB (default: ``bluestore``, 1 GiB). With ``disk:
+  memory``, only links and limits matter.
+- ``bluestore_debug_enforce_settings``: ``hdd`` (default: detected). The emulated disk is a file.
+- ``bluestore_max_blob_size_hdd``: 4 MiB (default: 64 KiB). The kernel merges reads of a block device, but not of a
+  file. With the default, a read of 4 MiB made 5.6 seeks.
+- ``bluestore_default_buffered_read``: false (default: true). The small dataset would fit into the cache.
+- ``osd_recovery_sleep_hdd`` †: 0.1 s times ``slowdown`` (default: 0.1 s). Keeps its ratio to the time of the disks.
+  Other timers are not slowed.
+- ``osd_crush_initial_weight`` †: 1 or 2 (default: the size in TiB). Gives unequal weights to equal devices.
+- ``osd_fast_shutdown``: false (default: true). ``memstore`` saves its objects only in an orderly stop.
+- ``mgr_module_path`` †, ``osd_pool_default_pg_autoscale_mode``: empty, off (default: all modules, on). No balancer or
+  autoscaler changes the map.
+- ``noscrub``, ``nodeep-scrub``: set (default: not set). No scrub competes with the repair.
+- ``mgr_stats_period``, ``mgr_tick_period``: 1 s (default: 5 s, 2 s). Finer samples of the progress.
+- ``auth_cluster_required``, ``auth_service_required``, ``auth_client_required``: none (default: ``cephx``). Needs no
+  keys.
+- ``ms_async_op_threads``, ``ms_bind_msgr1``: 1, false (default: 3, true). Fewer threads and sockets.
+- ``client_mount_timeout``, ``rados_mon_op_timeout``: 60 s (default: 300 s, none). A failed setup ends.
+"""
 
 import collections
 import importlib

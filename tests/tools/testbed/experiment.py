@@ -1,4 +1,15 @@
-"""The description of an experiment, from which both the real configuration and the scenario follow."""
+"""The description of an experiment, from which both the real configuration and the scenario follow.
+
+``system`` is ``ceph`` or ``hdfs``, and ``load`` is ``none``, ``read`` or ``write``. ``event`` says what happens to
+``event_server`` at 40 s:
+
+- ``crash``: It goes silent.
+- ``kill``: Its processes are killed, so it refuses connections.
+- ``join``: Ceph only, and always the last server: it is added. The time counts from when its OSDs are up.
+- ``drain``: ``ceph osd out``, or decommissioning in HDFS.
+- ``return``: It is stopped, and started with its data ``second_step_s`` later.
+- ``second-failure``: It is killed, and so is ``second_server`` ``second_step_s`` later.
+"""
 
 from dataclasses import dataclass, fields
 from typing import Any, NamedTuple

@@ -1,4 +1,10 @@
-"""Draws pairs of experiments on storage, which differ in one choice of a planner."""
+"""Draws pairs of experiments on storage, which differ in one choice of a planner.
+
+That choice is one of these: failure domain, groups, redundancy, throttle or servers. Drawn
+pairs of Ceph have the shape of production: objects of 4 MiB, open reads of 64 KiB or open writes, hard disks, and links
+of 10 Gbit/s. They have ``slowdown: 5``, so that the CPU time of the servers does not count. Drawn pairs of HDFS have
+their data in memory, and slow links.
+"""
 
 import math
 import random

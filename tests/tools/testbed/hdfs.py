@@ -1,4 +1,24 @@
-"""A real HDFS: the NameNode and the clients on the hub, and a DataNode on each host."""
+"""A real HDFS: the NameNode and the clients on the hub, and a DataNode on each host.
+
+Besides addresses, folders, logging and the fields of the experiment, these settings differ from the defaults. The
+scenario states those that are marked with †.
+
+- ``dfs.namenode.heartbeat.recheck-interval`` †: 5 s (default: 300 s). A DataNode is dead after 40 s, not 630 s.
+- ``dfs.namenode.replication.max-streams-hard-limit``: twice ``throttle`` (default: 4). Keeps the default ratio of the
+  two limits.
+- ``dfs.namenode.replication.pending.timeout-sec``: 30 s (default: 300 s). Shortened with the timer above. A copy from
+  or to a DataNode that has just failed is repeated only after one to two such timeouts. **The model does not have this
+  wait.**
+- ``dfs.blocksize``: the object, at least 1 MiB (default: 128 MiB). A DataNode reserves a whole block. Small blocks may
+  fit into socket buffers, which frees a stream early.
+- ``dfs.namenode.replication.considerLoad``: false while the dataset is written (default: true). That takes a few
+  heartbeats, so a DataNode that is busy at one would get too few blocks.
+- ``dfs.hosts.exclude``: a file (default: none). For drains.
+- ``net.topology.node.switch.mapping.impl``, ``net.topology.table.file.name`` †: a table (default: a script). For racks.
+- ``dfs.webhdfs.enabled``, ``dfs.namenode.datanode.registration.ip-hostname-check``: false (default: true). There are no
+  web pages and no DNS.
+- Java: 200 MB of heap, serial collector, only the fast compiler, no verifier. Many servers share few cores.
+"""
 
 import os
 import re

@@ -1,4 +1,8 @@
-"""Hosts in network namespaces, joined by a bridge over shaped links. No namespace has a route to the outside."""
+"""Hosts in network namespaces, joined by a bridge over shaped links. No namespace has a route to the outside.
+
+Ceph's monitor, the NameNode and the clients have no limit on their links. The other links have an MTU of 9,000, a queue
+of 256 KiB, priority for bare ACKs, and CUBIC.
+"""
 
 import contextlib
 import ctypes

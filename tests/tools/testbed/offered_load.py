@@ -1,4 +1,9 @@
-"""Draws the requests of a scenario's open load as its first run does, so that the real clients can send the same."""
+"""Draws the requests of a scenario's open load as its first run does, so that the real clients can send the same.
+
+On Ceph, each read also goes to the same placement group. The places of written objects and of HDFS's blocks differ, and
+the requests of a ``join`` are early by the time that its OSDs take to boot. The prediction is one run of each model, or
+the mean of two runs without an open workload.
+"""
 
 from functools import partial
 from pathlib import Path

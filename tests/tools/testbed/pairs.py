@@ -1,4 +1,9 @@
-"""Scores pairs of experiments on storage: the folders ``NAME-a`` and ``NAME-b``."""
+"""Scores pairs of experiments on storage: the folders ``NAME-a`` and ``NAME-b``.
+
+Each model is scored against the aim for six pairs: the ratio of the two repair times is within 25 % in five pairs, no
+order is wrong where the real times differ by a quarter, and nine of the twelve times are within a factor of 1.5. A real
+repair that outlasts ``duration_s`` is a miss.
+"""
 
 import json
 import math

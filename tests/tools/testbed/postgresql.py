@@ -1,4 +1,8 @@
-"""PostgreSQL with a standby behind a slow link: its lag, its catch-up after a pause, and synchronous commits."""
+"""PostgreSQL with a standby behind a slow link: its lag, its catch-up after a pause, and synchronous commits.
+
+A standby follows its primary over a slow link, under a load below and then above the link's rate. Next the standby is
+paused. Last, clients commit synchronously as fast as they can.
+"""
 
 import contextlib
 import os

@@ -2,6 +2,8 @@
 
 First a gauge jumps from 0 to 1 on every target. Then the exporters of half the targets are killed, and the other hosts
 fall silent. The events are spread over one evaluation interval.
+
+Only the mean times to the alarms are compared.
 """
 
 import json

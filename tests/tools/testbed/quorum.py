@@ -1,4 +1,8 @@
-"""Experiments on etcd and ZooKeeper: the leader is killed or paused beside writes and a session that is not renewed."""
+"""Experiments on etcd and ZooKeeper: the leader is killed or paused beside writes and a session that is not renewed.
+
+The leader is killed and paused in turn, while a client writes through the followers. One second before each kill, a
+session is opened that is never renewed. A first kill, on servers that have just started, is not counted.
+"""
 
 import contextlib
 import random

@@ -1,4 +1,9 @@
-"""Compares predictions with measurements, and turns a recording into a validation."""
+"""Compares predictions with measurements, and turns a recording into a validation.
+
+A recording is copied with its versions and configuration, and is compared under the class ``recorded``. A validation of
+Ceph compares the mean of five runs, since the seed decides the order of its backfills. No test simulates the published
+pairs, but ``feitian run`` accepts their ``scenario.yaml``.
+"""
 
 import shutil
 from collections.abc import Mapping, Sequence

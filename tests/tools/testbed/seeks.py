@@ -1,6 +1,8 @@
 """Counts BlueStore's seeks on emulated hard disks: ``python3 -m tests.tools.testbed.seeks OBJECT_KIB``.
 
 The pool has three replicas and a single placement group, so that each disk has one role. A run takes about two minutes.
+
+It needs about 1 GB of memory.
 """
 
 import argparse

@@ -1,4 +1,8 @@
-"""A real Slurm: the same parallel jobs under strict FCFS, the default backfill cycle and a short one."""
+"""A real Slurm: the same parallel jobs under strict FCFS, the default backfill cycle and a short one.
+
+The default cycle is 30 s. With so few jobs, a single decision to backfill moves the mean, and the phase of the real
+cycle is not controlled.
+"""
 
 import math
 import os

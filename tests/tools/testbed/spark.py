@@ -1,4 +1,8 @@
-"""A real standalone Spark: the master and the driver on the hub, and a worker on each host."""
+"""A real standalone Spark: the master and the driver on the hub, and a worker on each host.
+
+The phase of the master's check of its workers is not controlled, so a measurement can differ by up to
+``worker_timeout_s``.
+"""
 
 import os
 import random

@@ -1,4 +1,15 @@
-"""The prediction of an experiment on storage, and its comparison with a recording. Both are timelines."""
+"""The prediction of an experiment on storage, and its comparison with a recording. Both are timelines.
+
+These quantities are compared:
+
+- Time to the start of repair: From the event to the last sample without a finished copy.
+- Time until 99 % is repaired: The *repair time*. It starts at 1 % of the copied bytes, so it does not include the
+  timers before it.
+- Tail of the repair: From there to the last copy.
+- Repair rate: The copied bytes, over the time from the start of repair to the last copy.
+- Client throughput: Of a closed workload: from 5 s to the event, and over the time of the repair rate.
+- Latency: Of the successful requests of an open workload: those that end before the event, and within the repair time.
+"""
 
 import json
 import math
