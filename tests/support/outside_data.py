@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-HOW_TO = "set FEITIAN_DATA as in docs/how-to/get-data.md"
+HOW_TO = "set FEITIAN_DATA as in docs/how-to/install.md"
 
 
 def paths_of(pattern: str) -> list[Path]:

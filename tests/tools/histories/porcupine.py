@@ -1,7 +1,7 @@
 """Histories of real systems with verdicts of others: Jepsen's runs of etcd and key-value stores, as Porcupine has them.
 
 ``make porcupine`` runs these tests; the suite does not collect them. They need the optional data set ``porcupine``
-(docs/how-to/get-data.md), and fail without it. The verdicts are those that Porcupine's own tests expect.
+(docs/how-to/install.md), and fail without it. The verdicts are those that Porcupine's own tests expect.
 """
 
 import re

@@ -92,7 +92,7 @@ class PrometheusExperiment(ServiceExperiment):
         return max(self.window_s, self.for_s) + 4 * self.evaluation_interval_s
 
     def build_scenario(self, name: str) -> dict[str, Any]:
-        """Return the scenario, whose rules are translated as in docs/how-to/evaluate-alarms.md."""
+        """Return the scenario, whose rules are translated as in docs/how-to/alarms-and-rollouts.md."""
         held = {"aggregate": "last", "for": f"{self.for_s}s"}
         gauge = {"kind": "threshold", "metric": "disk.used_ratio", "above": self.limit}
         silence = {"kind": "absence", "metric": "machine.cpu_busy_ratio"}
