@@ -61,9 +61,10 @@ class NuwaConfig(StrictModel):
         "default 10s. Source: Chubby's lease of 12s (OSDI 2006, sec. 2.8), within ZooKeeper's usual 4 to 40s.",
     )
     extends_sessions: Annotated[bool, OneOf(True, False)] = Field(
-        default=False,
+        default=True,
         description="Whether a new leader adds log.election_timeout to the restarted timeout of each session, until its "
-        "next heartbeat; default false. Source: ZooKeeper only restarts the timeouts; etcd extends its leases so.",
+        "next heartbeat; default true. Source: Chubby (OSDI 2006, sec. 2.9) and etcd extend their leases after an "
+        "election; ZooKeeper only restarts the timeouts.",
     )
     elide: bool = Field(
         default=True,

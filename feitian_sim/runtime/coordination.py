@@ -64,15 +64,11 @@ def _list_session_timeouts_s(run: MeasuredRun) -> list[float]:
     return [(getattr(load, "session", None) or default_ns) / SECOND for load in loads]
 
 
-def _expires_after_an_election(run: MeasuredRun) -> bool:
-    has_both = run.get_value("nuwa.sessions_expired_count") > 0 and run.get_value("nuwa.elections_count") > 0
-    return has_both and bool(_list_session_timeouts_s(run))
-
-
 def _loses_sessions_in_an_election(run: MeasuredRun) -> bool:
     # A session that its client gives up is then closed, and may never expire.
     has_given_up = "out of touch" in run.tables.columns("nuwa.session_lost").get("reason", ())
-    return _expires_after_an_election(run) or (has_given_up and run.get_value("nuwa.elections_count") > 0)
+    has_expired = run.get_value("nuwa.sessions_expired_count") > 0
+    return (has_expired or has_given_up) and run.get_value("nuwa.elections_count") > 0
 
 
 def _outlasts_a_session(run: MeasuredRun) -> bool:
@@ -88,17 +84,6 @@ LIMITATIONS = (
         "sessions expire sooner than in etcd: Nuwa's clients give them up during a long outage",
         lambda run: _loses_sessions_in_an_election(run) and _outlasts_a_session(run),
         factor=10,
-    ),
-    Limitation(
-        "lease-extension",
-        _EXPIRIES,
-        "sessions expire sooner than in etcd, where a new leader extends them: see nuwa.extends_sessions",
-        lambda run: (
-            _expires_after_an_election(run)
-            and not _outlasts_a_session(run)
-            and not run.get_config(NuwaConfig).extends_sessions
-        ),
-        factor=3,
     ),
     Limitation(
         "nuwa-log-disk",

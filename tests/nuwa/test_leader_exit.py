@@ -96,6 +96,19 @@ def test_a_new_leader_extends_sessions_by_an_election_timeout(extends: bool, ext
     assert metrics["nuwa.session_expiry_s.max"] == pytest.approx(expected_s, abs=0.01)
 
 
+@pytest.mark.parametrize(("header", "extension_s"), [("nuwa: {}", 1), ("extends: etcd", 1), ("extends: zookeeper", 0)])
+def test_only_zookeeper_does_not_extend_sessions(header: str, extension_s: int):
+    text = f"{header}\nname: silent\nduration: 15s\ncluster: {{racks: 3, machines_per_rack: 1}}\n"
+    settings = [
+        "nuwa.log={heartbeat: 100ms, lease: 200ms, election_timeout: 1s}",
+        "load=[{kind: nuwa, ratios: {get: 1}, clients: 1, files: 1, limit: 1, session: 6s}]",
+        f"faults=[{{kind: machine-crash, at: 2.1s, duration: 1h, target: {{machine: clients/m0}}}}, {{{KILL}, at: 3s}}]",
+    ]
+    metrics = build(load_text(text, overrides=settings)).run().metrics
+    expected_s = 1 + metrics["nuwa.leaderless_s.max"] + 6 + extension_s
+    assert metrics["nuwa.session_expiry_s.max"] == pytest.approx(expected_s, abs=0.05)
+
+
 @pytest.mark.parametrize("elide", [True, False])
 def test_a_heartbeat_ends_the_extension(elide: bool):
     metrics = measure_silent_session("5.5s", f"nuwa.elide={elide}")

@@ -8,8 +8,6 @@
 nuwa:
   # The smallest cluster that survives a failure.
   servers: 3
-  # A new leader extends each lease by an election timeout (Lessor.Promote).
-  extends_sessions: true
   # --max-request-bytes.
   value_limit: 1536KiB
   # Fitted to the 50,104 writes a second of etcd's guide "Performance". Another cluster

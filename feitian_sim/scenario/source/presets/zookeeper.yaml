@@ -12,6 +12,8 @@ nuwa:
   # A client leaves a silent server after two thirds of its session timeout, here of 10 s:
   # change this with nuwa.session.
   request_deadline: 6667ms
+  # A new leader only restarts the timeouts of the sessions.
+  extends_sessions: false
   log:
     # Half of tickTime, which is 2 s.
     heartbeat: 1s
