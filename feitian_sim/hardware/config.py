@@ -86,7 +86,8 @@ class MachineConfig(StrictModel):
         default="hdd-2tb",
         description="Model of the disks (no unit): the name of a preset, parameters, or both, as in "
         "{preset: ssd-1tb, capacity: 4TB}; default "
-        f"hdd-2tb. Source: VLDB 2014. Presets: {', '.join(DISKS)}.",
+        "hdd-2tb, but ssd-1tb in a file that has only Nuwa and its workloads. Source: VLDB 2014; the hardware guide of "
+        f"etcd. Presets: {', '.join(DISKS)}.",
     )
     nic: Bandwidth = Field(
         default="10Gbit/s",

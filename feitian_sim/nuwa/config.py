@@ -43,6 +43,17 @@ class MemberCommand(StrictModel):
         return self.machine if self.kind == "add" else self.by
 
 
+class NuwaLogConfig(ReplogConfig):
+    """Configuration of the servers' replicated log."""
+
+    nvram: bool | None = Field(  # type: ignore[assignment]
+        default=None,
+        description="Whether records go to a fast device of their own, so that a sync takes 0.1 ms and no time of the "
+        "machine's last disk. They are still lost with that disk. Default: only if that is a hard disk, and Pangu or "
+        "Fuxi runs too. Source: ZooKeeper and etcd keep the log off the disks of data.",
+    )
+
+
 class NuwaConfig(StrictModel):
     """The coordination service."""
 
@@ -109,7 +120,7 @@ class NuwaConfig(StrictModel):
         description="CPU time for each write on the one thread that applies them, in time units; default 0s, for a tree "
         "in memory. Source: to be fitted to a store with a database, as in the preset etcd.",
     )
-    log: ReplogConfig = Field(default_factory=ReplogConfig, description="The servers' replicated log.")
+    log: NuwaLogConfig = Field(default_factory=NuwaLogConfig, description="The servers' replicated log.")
     commands: tuple[MemberCommand, ...] = Field(
         default=(), description="Changes of the servers during the run; default none."
     )

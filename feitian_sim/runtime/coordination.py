@@ -85,13 +85,6 @@ LIMITATIONS = (
         lambda run: _loses_sessions_in_an_election(run) and _outlasts_a_session(run),
         factor=10,
     ),
-    Limitation(
-        "nuwa-log-disk",
-        "nuwa.write_latency_s.* nuwa.writes_per_s",
-        "writes to Nuwa wait for a hard disk, whereas etcd and ZooKeeper usually have SSDs: see nuwa.log.nvram",
-        lambda run: not (run.has_only_ssds or run.get_config(NuwaConfig).log.nvram),
-        factor=10,
-    ),
 )
 
 

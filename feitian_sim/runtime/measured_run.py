@@ -9,9 +9,6 @@ from feitian_sim.hardware.facts import Metered
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Tables
 
-#: A disk that seeks for less is an SSD, in nanoseconds.
-_MAX_SSD_SEEK_NS = 1_000_000
-
 
 @dataclass(frozen=True)
 class MeasuredRun:
@@ -63,7 +60,7 @@ class MeasuredRun:
     def has_only_ssds(self) -> bool:
         """Whether no server has a hard disk."""
         kinds = self.scenario.cluster.kinds
-        return all(disk.seek < _MAX_SSD_SEEK_NS for kind in kinds for disk in kind.machine.disk_configs)
+        return not any(disk.has_slow_seeks for kind in kinds for disk in kind.machine.disk_configs)
 
     def sum_durations_s(self, metric: str) -> float:
         """Return the sum of the sample of a metric of durations."""

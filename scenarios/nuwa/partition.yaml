@@ -11,7 +11,7 @@ sample_every: 1s
 cluster:
   racks: 5
   machines_per_rack: 4
-  machine: {cores: 8, disks: 2, disk: hdd-2tb, nic: 10Gbit/s}
+  machine: {cores: 8, disks: 2, disk: ssd-1tb, nic: 10Gbit/s}
   clients: {machines: 8}
 
 nuwa: {servers: 5}

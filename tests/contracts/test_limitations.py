@@ -65,8 +65,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("heartbeat-traffic", [ZONES], {"hardware.cross_zone_bytes": 1e4}, {"hardware.cross_zone_bytes": 1e9}),
     ("client-zone", [ZONES, PUTS % 1], WRITES, PUTS % 2),
     ("client-zone", [ZONES, PUTS % 8, "cluster.clients.machines=1"], WRITES, "cluster.clients.machines=2"),
-    ("nuwa-log-disk", [], {"nuwa.write_latency_s.p99": 0.02}, SSD),
-    ("nuwa-log-disk", [], {"nuwa.write_latency_s.p99": 0.02}, "nuwa={log: {nvram: true}}"),
     ("heartbeat-load", ["cluster.racks=1000"], {"hardware.busiest_cpu_ratio": 0.1}, "cluster.racks=4"),
     ("gpu-energy", ["cluster.machine.gpus=2"], {"hardware.energy_kwh": 1}, "cluster.machine.gpus=0"),
     ("low-fill", [], REPAIRED | {"pangu.fill_ratio": 0.01}, {"pangu.fill_ratio": 0.6}),
@@ -193,7 +191,6 @@ ADVICE = {
     "job-masters": "fuxi.application_master={cores: 0, memory: 0B}",
     "journaled-writes": "pangu.block_file.write_through=true",
     "low-fill": "pangu.dataset.bytes=3TB",
-    "nuwa-log-disk": "nuwa.log.nvram=true",
     "page-cache": "pangu.page_cache=48GiB",
     "retry-delay": "fuxi.jobs.backoff=10s",
 }

@@ -19,6 +19,8 @@ from feitian_sim.kernel.units import convert_to_bytes_per_s
 
 _HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
 _HDD_REORDERING, _SSD_REORDERING = 0.72, 0.38
+#: A disk that seeks for less is an SSD, in nanoseconds.
+_MAX_SSD_SEEK_NS = 1_000_000
 _Gain = Annotated[float, Field(ge=1, le=1024)]
 #: Draft 7 of JSON Schema, which editors support, has no ``prefixItems`` for tuples.
 _PAIRS = WithJsonSchema(
@@ -156,6 +158,11 @@ class DiskConfig(StrictModel):
         if isinstance(gains, tuple) and not (gains and all(low[0] < high[0] for low, high in pairwise(gains))):
             raise ValueError("expected a number, or ascending depths with their gains, such as [[4, 1.1], [32, 1.8]]")
         return gains
+
+    @property
+    def has_slow_seeks(self) -> bool:
+        """Whether an access takes as long as on a hard disk."""
+        return self.seek >= _MAX_SSD_SEEK_NS
 
     @property
     def seek_factors(self) -> Sequence[float]:

@@ -76,6 +76,7 @@ from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.metrics import MetricTable, build_metric_table
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.nuwa_log_device import choose_log_device
 from feitian_sim.scenario.platform import loads as workloads
 from feitian_sim.scenario.platform.diagnostics import diagnose_recovery, diagnose_sample
 from feitian_sim.scenario.platform.early_stop import create_early_stop
@@ -458,6 +459,8 @@ class Platform:
             options = preload_options(self._loaded.scenario, self.context)
         else:
             options = {PANGU.name: {"start_batched": self.batched.start_observed}}
+        if "nuwa" in configs:
+            configs = {**configs, "nuwa": choose_log_device(configs["nuwa"], self._loaded.scenario)}
         operator: operations.Operator | None = None
         for subsystem in sort_by_dependencies(self._loaded.scenario.subsystems):
             if subsystem.name in configs:
