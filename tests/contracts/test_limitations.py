@@ -113,7 +113,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
     ("lease-outage", [PUTS % 1],
      {"nuwa.sessions_expired_count": 1, "nuwa.elections_count": 1, "nuwa.write_pause_s": 9}, {"nuwa.write_pause_s": 1}),
-    ("autoscaler-lag", [FUXI, "ecs={}", APPLICATION], {"ace.instances_count.max": 24}, {"ace.instances_count.max": 1}),
     ("health-checks", [FUXI, "ecs={}", APPLICATION], {"ace.page_latency_s.max": 10}, {"ace.page_latency_s.max": 1}),
 ]  # fmt: skip
 

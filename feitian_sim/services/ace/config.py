@@ -163,7 +163,8 @@ class ScaleConfig(StrictModel):
     metric_window: Annotated[Duration, Recovery.WAITS] = Field(
         default=mark_as_text("15s"),
         description="Shortest time over which cpu, requests and (unless immediate) in_flight are averaged, in time "
-        "units; default 15s. Source: --metric-resolution in the manifest of Kubernetes' metrics-server.",
+        "units; default 15s. CPU times are scraped once in this time, but no more often than health is checked. Source: "
+        "--metric-resolution in the manifest of Kubernetes' metrics-server.",
     )
     immediate: Annotated[bool, OneOf(True, False)] = Field(
         default=False,

@@ -85,9 +85,22 @@ class Check:
 
 @record
 class Checked:
-    """Instance to router: whether the instance is healthy, and its CPU time from its boot until ``sampled_ns``."""
+    """Instance to router: whether the instance is healthy."""
 
     is_healthy: bool
+
+
+@record
+class ReadCpuTime:
+    """Router to instance: a scrape of its CPU time, for the autoscaler. It needs no thread of the application."""
+
+    application: str
+
+
+@record
+class CpuTime:
+    """Instance to router: its CPU time from its boot until ``sampled_ns``."""
+
     busy_ns: int
     sampled_ns: int
 
@@ -114,7 +127,7 @@ class TargetReport:
     in_flight: int
     requests: int
     errors: int
-    #: CPU utilisation of the instance, in a window that ends at ``measured_ns``; both are 0 before the first.
+    #: CPU utilisation of the instance, in a window that ends at ``measured_ns``; both are 0 without a measurement.
     busy_ratio: float
     measured_ns: int
 

@@ -254,14 +254,6 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def _has_scaled_out(run: MeasuredRun) -> bool:
-    applications = run.get_config(AceConfig).applications
-    scales = any(application.scale is not None and application.scale.cpu is not None for application in applications)
-    return scales and run.get_value("ace.instances_count.max") > sum(
-        application.instances for application in applications
-    )
-
-
 def _could_fail_health_checks(run: MeasuredRun) -> bool:
     """Whether some page took longer than a health check may, and the load rather than a fault can be the cause."""
     timeout_ns = min(
@@ -272,13 +264,6 @@ def _could_fail_health_checks(run: MeasuredRun) -> bool:
 
 
 LIMITATIONS = (
-    Limitation(
-        "autoscaler-lag",
-        "ace.instances_count.* ace.page_latency_s.* ace.errors_ratio",
-        "Kubernetes would add instances later: its autoscaler sees their CPU use only after a delay",
-        _has_scaled_out,
-        factor=3,
-    ),
     Limitation(
         "health-checks",
         "ace.page_latency_s.* ace.errors_ratio ace.pages_per_s",

@@ -103,6 +103,7 @@ class ApplicationServer:
         self._closing: list[Callable[[], object]] = []
         endpoint.serve(m.Serve, self._serve, ENGINE)
         endpoint.serve(m.Check, self._check, ENGINE)
+        endpoint.serve(m.ReadCpuTime, self._read_cpu_time, ENGINE)
 
     def register(self, directory: LeaderDirectory) -> None:
         """Register this instance's address with the control server."""
@@ -111,7 +112,10 @@ class ApplicationServer:
         send_until_answered(self._owner, partial(finder.call, message, _CALL_NS), _RETRY_NS)
 
     def _check(self, call: IncomingCall) -> None:
-        call.reply(m.Checked(self._version.healthy and not self._is_closed, self._instance.busy_ns, self._sim.now))
+        call.reply(m.Checked(self._version.healthy and not self._is_closed))
+
+    def _read_cpu_time(self, call: IncomingCall) -> None:
+        call.reply(m.CpuTime(self._instance.busy_ns, self._sim.now))
 
     # Requests
 

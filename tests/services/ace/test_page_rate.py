@@ -44,9 +44,11 @@ def test_a_spike_arrives_at_its_stated_rate():
 def test_closed_clients_of_a_waiting_page_get_an_instance_for_each_ten():
     # Ten times the wait, for a tenth of the cost.
     settings = ["ace.applications[0].pages.home.steps[0].time=1s", "duration=150s", "warmup=110s"]
+    # 50 clients would be exactly on the border to a sixth instance.
+    settings.append("load[0].clients=48")
     metrics = build(load(CASES / "web-has-no-wait-and-no-closed-loop.yaml", settings)).run().metrics
     assert metrics["ace.instances_count.mean"] == pytest.approx(5)
-    assert metrics["ace.pages_per_s"] == pytest.approx(50, rel=0.03)
+    assert metrics["ace.pages_per_s"] == pytest.approx(48, rel=0.03)
 
 
 @pytest.mark.slow

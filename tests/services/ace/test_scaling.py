@@ -52,18 +52,18 @@ def test_an_application_grows_with_its_load_and_shrinks_again():
     assert not [page for page in harness.facts("ace.page") if page["error"]]
 
 
-def test_each_healthy_instance_counts_with_its_latest_utilization():
+def test_each_instance_counts_with_its_latest_utilization():
     def report(address: str, busy_ratio: float, measured_ns: int, is_healthy: bool = True) -> TargetReport:
         return TargetReport(address, is_healthy, 0, 0, 0, busy_ratio, measured_ns)
 
     # The third router is new, and has measured nothing.
     assert sum_utilization([report("a", 0.25, 2), report("a", 0.75, 1), report("a", 0.0, 0)]) == 0.25
-    assert sum_utilization([report("a", 0.25, 2), report("dead", 1.0, 1, is_healthy=False)]) == 0.25
+    assert sum_utilization([report("a", 0.25, 2), report("overloaded", 1.0, 1, is_healthy=False)]) == 1.25
 
 
 SATURATED = """
 name: saturated
-duration: 75s
+duration: 85s
 cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 2, disk: ssd-1tb}}
 pangu: {}
 fuxi: {}
@@ -82,6 +82,29 @@ load: [{kind: web, application: app, start: 20s, visit: 1, arrival: {kind: poiss
 def test_a_saturated_application_doubles_at_a_target_of_a_half():
     """Kubernetes issue 105579: ceil(instances * 100 % / 50 %)."""
     assert build(load_text(SATURATED)).run().facts.view_columns("ace.scaled")["after"].tolist()[:2] == [2, 4]
+
+
+@pytest.mark.slow
+def test_without_a_cool_down_the_steps_wait_for_the_metrics_of_the_new_instances():
+    """A new instance is listed 1 s after it serves, and has a metric 15 s later, which is reported within 10 s."""
+    settings = ["ace.applications[0].scale.cool_down_out=0s", "ace.applications[0].threads=10000", "duration=100s"]
+    facts = build(load_text(SATURATED, overrides=settings)).run().facts
+    scaled, serving = facts.view_columns("ace.scaled"), facts.view_columns("ace.instance_serving")
+    assert scaled["after"].tolist()[:2] == [2, 4]
+    assert 15 <= scaled["time_s"][1] - serving["time_s"][1] <= 26
+
+
+@pytest.mark.slow
+def test_an_instance_that_does_not_answer_adds_no_utilization():
+    harness = AceHarness(scale={"min": 2, "max": 2, "cpu": "50%"})
+    harness.run(8)
+    harness.request_steadily(20, 60)
+    harness.run(30)
+    pool = harness.cell.routers[0].pools["app"]
+    assert [target.measured_ns > 0 for target in pool.report().targets] == [True, True]
+    next(iter(harness.ecs.instances.values())).owner.pause()
+    harness.run(17.1)
+    assert sorted(target.measured_ns > 0 for target in pool.report().targets) == [False, True]
 
 
 # --- published ---------------------------------------------------------------------------------------

@@ -35,12 +35,13 @@ class Load:
 
 
 def sum_utilization(reports: Iterable[TargetReport]) -> float:
-    """Sum the CPU utilisation of the healthy instances, from the latest measurement of each by any router.
+    """Sum the CPU utilisation of the instances, from the latest measurement of each by any router.
 
-    The highest of the routers' values would be biased, and a router that cannot reach an instance has an old one.
+    The highest of the routers' values would be biased. An instance counts even if it fails its health checks, as an
+    overloaded one does; a router has no measurement of one that does not answer its scrapes.
     """
     in_order = sorted(reports, key=attrgetter("measured_ns"))
-    return sum_sequentially({report.address: report.busy_ratio for report in in_order if report.is_healthy}.values())
+    return sum_sequentially({report.address: report.busy_ratio for report in in_order}.values())
 
 
 class Autoscaler(Component):
@@ -92,7 +93,7 @@ class Autoscaler(Component):
         config = self._config
         if config.in_flight is not None:
             exact = load.in_flight / config.in_flight
-        elif not load.serving:
+        elif not load.serving and not load.busy:
             return present
         elif config.cpu is not None:
             exact = load.busy / config.cpu

@@ -47,7 +47,7 @@ class WindowedRate:
         samples = self._samples
         if samples and total < samples[-1][1]:
             samples.clear()
-        # Replies to periodic checks jitter, so 99 % of the window counts as all of it.
+        # Periodic samples jitter, so 99 % of the window counts as all of it.
         while len(samples) > 1 and now_ns - samples[1][0] >= self._window_ns * 99 // 100:
             samples.popleft()
         if samples and now_ns > samples[0][0]:
@@ -61,7 +61,7 @@ class Target:
 
     __slots__ = ("address", "busy_ns", "errors", "health", "in_flight", "is_known", "is_remote", "requests")
 
-    def __init__(self, address: str, health: Health, window_ns: int, *, is_remote: bool) -> None:
+    def __init__(self, address: str, health: Health, *, is_remote: bool) -> None:
         #: Identifies the instance.
         self.address = address
         self.health = health
@@ -73,8 +73,8 @@ class Target:
         self.errors = 0
         #: Whether it may get requests: it is in the list of instances.
         self.is_known = True
-        #: Its CPU time, as the health checks report it.
-        self.busy_ns = WindowedRate(window_ns)
+        #: Its CPU time between the last two scrapes.
+        self.busy_ns = WindowedRate(0)
 
 
 class Request:
@@ -179,9 +179,11 @@ class Pool:
         for address in addresses:
             if address not in self._targets:
                 is_remote = self._endpoint.get_machine(address).zone != self._endpoint.machine.zone
-                target = Target(address, Health(self._routing.health), self._window_ns, is_remote=is_remote)
+                target = Target(address, Health(self._routing.health), is_remote=is_remote)
                 self._targets[address] = target
                 self._check(target)
+                if self._config.scale is not None and self._config.scale.cpu is not None:
+                    self._scrape(target)
         self._changed()
 
     def _check(self, target: Target) -> None:
@@ -193,14 +195,27 @@ class Pool:
             self._endpoint.call(target.address, message, health.timeout, checked, lambda _: checked(None))
             self._owner.call_later(health.every, self._check, target)
 
+    def _scrape(self, target: Target) -> None:
+        """Read an instance's CPU time now, and once in each window until it is removed."""
+        if target.is_known:
+            health = self._routing.health
+            scraped = partial(self._on_scraped, target)
+            message = m.ReadCpuTime(self._config.name)
+            self._endpoint.call(target.address, message, health.timeout, scraped, lambda _: scraped(None))
+            self._owner.call_later(max(self._window_ns, health.every), self._scrape, target)
+
+    def _on_scraped(self, target: Target, reply: m.CpuTime | None) -> None:
+        if reply is None:
+            target.busy_ns = WindowedRate(0)
+        else:
+            # By the time of the sample: a late reply would make the next window too short for its CPU time.
+            target.busy_ns.add(reply.sampled_ns, reply.busy_ns)
+
     def _compute_busy_ratio(self, target: Target) -> float:
         return target.busy_ns.per_s / (SECOND * self._cores)
 
     def _on_health_checked(self, target: Target, reply: m.Checked | None) -> None:
         ok = reply is not None and reply.is_healthy
-        if reply is not None:
-            # By the time of the sample: a late reply would make the next window too short for its CPU time.
-            target.busy_ns.add(reply.sampled_ns, reply.busy_ns)
         has_changed = target.health.record_check(ok)
         if self._sim.facts.wants(HealthChecked):
             health = self._routing.health

@@ -129,7 +129,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("AC-06", "a router that starts again does not ask for the instances", "generic", ("AC5",), _restarted_routers_know_no_instances, _PAGES),
     _m("AC-07", "a browser waits for ever when its router dies", "generic", ("AC6",), _requests_are_forgotten_with_their_router, _PAGES),
     _m("AC-31", "an instance reports more CPU time than it has", "generic", ("AC11",),
-       edit(ApplicationServer._check, "self._instance.busy_ns", "100 * self._instance.busy_ns"), _PAGES),
+       edit(ApplicationServer._read_cpu_time, "self._instance.busy_ns", "100 * self._instance.busy_ns"), _PAGES),
     _m("AC-30", "the VM of an instance that has left is not deleted", "generic", ("AC10",),
        edit(Fleet._run_instance, 'yield from self._delete(f"i-{name}")', "pass"), _PAGES),
     Mutant(
