@@ -66,7 +66,7 @@ load:
 
 expect:
   # The crowd needs 6.5 cores and meets 2. Its first report is close to 90 % of their time. Above that, the application grows to 4
-  # and 7 instances, and about 1,900 pages are too many; below it, to 3, 5 and 9, and about 2,800 are. Some 900 of them wait up to
-  # 10 s in the routers and instances. The others fail, which is 4 or 7 % of all 27,000.
-  - ace.errors_ratio < 0.08
+  # and 7 instances, and about 1,900 pages are too many; below it, to 3, 5 and 9, and about 2,800 are. That is 7 or 10 % of all
+  # 27,000. Up to 900 of them are served late, unless the long queues make the instances fail their health checks.
+  - ace.errors_ratio < 0.10
   - ace.page_latency_s.p50 < 200ms

@@ -24,7 +24,6 @@ DECLARING = (
     "runtime.coordination",
     "pangu.limitations",
     "fuxi.limitations",
-    "services.ace.metrics",
     "services.ots.storage_metrics",
     "services.rds.metrics",
 )
@@ -45,10 +44,6 @@ GANG = (
     "load=[{kind: fuxi-jobs, clients: 1, jobs: [{kind: dag, name: j, tasks: {a: {instances: 2, time: 1s, gang: %s}}}]}]"
 )
 DATABASE = "rds={databases: [{name: db, storage: {buffer: %s}, dataset: {kind: bank}}]}"
-APPLICATION = (
-    "ace={applications: [{name: app, instances: 1, pages: {p: {steps: [{kind: compute, time: 1ms}]}}, "
-    "scale: {min: 1, max: 24, cpu: 50%}}]}"
-)
 #: For each limitation: settings and values with which it applies, and a setting or a value that removes its condition.
 CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("rpc-threads", [], READS | {"hardware.busiest_cpu_ratio": 0.7, "hardware.busiest_proxy_ratio": 0.4},
@@ -113,7 +108,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
     ("lease-outage", [PUTS % 1],
      {"nuwa.sessions_expired_count": 1, "nuwa.elections_count": 1, "nuwa.write_pause_s": 9}, {"nuwa.write_pause_s": 1}),
-    ("health-checks", [FUXI, "ecs={}", APPLICATION], {"ace.page_latency_s.max": 10}, {"ace.page_latency_s.max": 1}),
 ]  # fmt: skip
 
 

@@ -31,8 +31,8 @@ class HealthConfig(StrictModel):
     timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=mark_as_text("2s"),
         gt=0,
-        description="A check fails without an answer within this time, in time units; default 2s. A check never waits "
-        "for threads or the CPU. Source: as every.",
+        description="A check fails without an answer within this time, in time units; default 2s. A check waits for a "
+        "thread of the instance, as a page does. Source: as every.",
     )
     rise: Annotated[int, OneOf(1, 3)] = Field(
         default=2,

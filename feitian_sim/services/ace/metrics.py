@@ -5,7 +5,6 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.intervals import measure_lengths, measure_longest_pause
@@ -23,10 +22,8 @@ from feitian_sim.kernel.measures.metric import (
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, compute_per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.leaderless import Leadership
-from feitian_sim.runtime.limitations import BUSY, Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import create_overload_metrics
-from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.ports import CONTROL
 from feitian_sim.services.ace.stalls import find_stalls
 
@@ -254,29 +251,9 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def _could_fail_health_checks(run: MeasuredRun) -> bool:
-    """Whether some page took longer than a health check may, and the load rather than a fault can be the cause."""
-    timeout_ns = min(
-        (application.routing.health.timeout for application in run.get_config(AceConfig).applications), default=0
-    )
-    is_slow = run.get_value("ace.page_latency_s.max") > timeout_ns / SECOND
-    return is_slow and (run.get_utilization("application", "ace_vcpu") > BUSY or not run.scenario.faults)
-
-
-LIMITATIONS = (
-    Limitation(
-        "health-checks",
-        "ace.page_latency_s.* ace.errors_ratio ace.pages_per_s",
-        "real overload could be worse: health checks never wait for threads or the CPU, so a busy instance passes them",
-        _could_fail_health_checks,
-    ),
-)
-
-
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
-    """Yield stalled applications and limitations."""
+    """Yield stalled applications."""
     yield from diagnose_stalls(run, find_stalls(run.tables))
-    yield from diagnose_limitations(run, LIMITATIONS)
 
 
 def list_periods(tables: Tables) -> list[Period]:

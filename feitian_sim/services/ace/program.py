@@ -1,7 +1,8 @@
 """The program of an application's instances: a web server for the pages of one version.
 
-Each thread executes one request at a time; further requests wait under the admission policy. On a graceful shutdown an
-instance accepts no new requests, and exits when it has answered those it had accepted.
+Each thread executes one request at a time; further requests wait under the admission policy. A health check is such a
+request, but needs so little CPU time that it does not wait for a core. On a graceful shutdown an instance accepts no new
+requests, and exits when it has answered those it had accepted.
 """
 
 from collections.abc import Callable, Generator, Mapping
@@ -112,7 +113,10 @@ class ApplicationServer:
         send_until_answered(self._owner, partial(finder.call, message, _CALL_NS), _RETRY_NS)
 
     def _check(self, call: IncomingCall) -> None:
-        call.reply(m.Checked(self._version.healthy and not self._is_closed))
+        if self._is_closed:
+            call.reply(m.Checked(False))
+        else:
+            self._admission.submit(call, call.deadline_ns)
 
     def _read_cpu_time(self, call: IncomingCall) -> None:
         call.reply(m.CpuTime(self._instance.busy_ns, self._sim.now))
@@ -126,15 +130,21 @@ class ApplicationServer:
             self._admission.submit(call, call.deadline_ns, call.message.visit.page)
 
     def _shed(self, call: IncomingCall, reason: Reason) -> None:
-        if reason == "expired":
+        if type(call.message) is m.Check:
+            call.reply(m.Checked(False))
+        elif reason == "expired":
             call.expire()
         else:
             call.shed()
             call.reply(m.Page(UNAVAILABLE, self._version.version, _ERROR_BYTES))
 
     def _start(self, call: IncomingCall) -> None:
-        self._threads.change(1)
-        self._owner.process(self._execute(call))
+        if type(call.message) is m.Check:
+            call.reply(m.Checked(self._version.healthy and not self._is_closed))
+            self._owner.call_later(0, self._free_thread, self._sim.now, None)
+        else:
+            self._threads.change(1)
+            self._owner.process(self._execute(call))
 
     def _execute(self, call: IncomingCall) -> Generator[Any, Any]:
         visit: m.Visit = call.message.visit
@@ -159,7 +169,10 @@ class ApplicationServer:
             sim.emit(PageFinished(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
         self._threads.change(-1)
-        self._admission.finish(started_ns, visit.page)
+        self._free_thread(started_ns, visit.page)
+
+    def _free_thread(self, started_ns: int, page: str | None) -> None:
+        self._admission.finish(started_ns, page)
         if self._is_closed and not self._admission.busy:
             self._finish_closing()
 
