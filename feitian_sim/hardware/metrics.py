@@ -236,8 +236,8 @@ METRICS: tuple[Metric, ...] = (
         "hardware.cross_zone_bytes",
         "B",
         "Bytes of transfers and messages from one zone to another after the warm-up, each counted once (half of class "
-        "zone in hardware.traffic), without elided heartbeats. A lower bound while a repair, a move or a finite load is "
-        "unfinished.",
+        "zone in hardware.traffic); heartbeats too, except in the batched models. A lower bound while a repair, a move "
+        "or a finite load is unfinished.",
         cross_zone_bytes,
         label="traffic between zones",
         category="total",

@@ -17,6 +17,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Flow, Machine
+from feitian_sim.hardware.network.elided_traffic import ElidedTraffic
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, Simulation, Timer
 from feitian_sim.kuafu.call import CallError, IncomingCall, Once, PendingCall, Request, Response
@@ -408,6 +409,11 @@ class Endpoint:
         """Put the connection to ``address`` in the state that elided heartbeats, lost since ``since_ns``, would leave."""
         peer = self._kuafu.ensure_proxy(address)
         self.proxy.assume_lost_heartbeats(peer, span_ns=self.now_ns - since_ns, every_ns=every_ns)
+
+    @property
+    def elided_traffic(self) -> ElidedTraffic:
+        """The counter of the bytes that elided heartbeats would carry."""
+        return self._kuafu.network.elided_traffic
 
     def elide_heartbeats(self, address: str, more: int) -> None:
         """Adjust by ``more`` the number of processes with elided (not simulated) heartbeats to ``address``.

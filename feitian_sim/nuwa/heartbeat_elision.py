@@ -5,26 +5,36 @@ and leader, their proxies and the paths between them have no fault, no ping can 
 leader's record of the client's last heartbeat. These pings are not simulated, and the leader treats the session as alive.
 As soon as anything changes, the time of the last elided ping is recorded, and pings are sent again until one is answered.
 
-The model ignores the load of the pings and their latency, so expiry times may differ by a fraction of a millisecond.
+The model ignores the load of the pings, except as traffic between zones, and their latency, so expiry times may differ by
+a fraction of a millisecond.
 """
 
 from itertools import count
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.network.elided_traffic import ElidedTraffic
 from feitian_sim.kernel import Simulation
+from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
+from feitian_sim.nuwa.results import Answer
 from feitian_sim.paxos import Quorums
 
 if TYPE_CHECKING:
     from feitian_sim.nuwa.client import NuwaClient
     from feitian_sim.nuwa.server import NuwaServer
 
+#: A ping and its answer, between a client and its server, and again between that server and the leader.
+_EXCHANGE_BYTES = SMALL_MESSAGE_BYTES + Answer(0).wire_bytes
+
 
 class HeartbeatElision:
     """Skips simulating the pings of healthy clients, for all clients of one Nuwa cluster."""
 
-    def __init__(self, sim: Simulation, servers: list[NuwaServer], quorums: Quorums, *, elide: bool) -> None:
+    def __init__(
+        self, sim: Simulation, servers: list[NuwaServer], quorums: Quorums, traffic: ElidedTraffic, *, elide: bool
+    ) -> None:
         self._sim = sim
+        self._traffic = traffic
         self._servers = servers
         self._quorums = quorums
         self._elide = elide
@@ -52,6 +62,9 @@ class HeartbeatElision:
         self._elided[client] = (leader, self._sim.now + client.ping_ns)
         self._elided_on.setdefault(client.machine.index, {})[client] = None
         self._of_session[client.session] = next(self._elisions), client
+        server = self._servers[client.server].machine
+        exchanges = (client.machine, server, _EXCHANGE_BYTES), (server, leader.machine, _EXCHANGE_BYTES)
+        self._traffic.start(client, exchanges, every_ns=client.ping_ns, first_ns=self._sim.now + client.ping_ns)
         self.doubt(client.session)
         leader.expiry.record_contact(client.session, self._sim.now)
         leader.heartbeats_ns[client.session] = self._sim.now
@@ -105,6 +118,7 @@ class HeartbeatElision:
         self._sim.note_condition_start(f"session {client.session}", f"nothing comes from {client.name}")
         last_ns = self.compute_last_elided_ns(client)
         del self._elided[client], self._of_session[client.session]
+        self._traffic.stop(client)
         self._doubted.pop(client.session, None)
         del self._elided_on[client.machine.index][client]
         leader = entry[0]

@@ -65,7 +65,9 @@ class NuwaCell:
             )
             for number, machine in enumerate(machines)
         ]
-        self.elision = HeartbeatElision(sim, self.servers, self.group.quorums, elide=config.elide)
+        self.elision = HeartbeatElision(
+            sim, self.servers, self.group.quorums, datacenter.network.elided_traffic, elide=config.elide
+        )
         datacenter.on_change(self.elision.review)
         kuafu.on_loss.append(self.elision.resume)
         #: The process of each server, by its number; those that were replaced stay in the list.

@@ -8,16 +8,18 @@ would receive nothing in either case. They do not prevent elision until another 
 the heartbeats to such a member would keep the leader's proxy trying to connect, with growing pauses, and a member that
 returns during a pause hears of its leader later. So that attempt is recreated when the member's machine is back.
 
-Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
-differ by that much. Elided heartbeats also keep their phase, where a write would postpone the next real one. Real
-heartbeats to a machine that is down would end their connection every few seconds, and with it all other calls between
-the two machines. With elision, each of those calls waits for the whole of ``kuafu.keepalive``.
+Elision ignores the load that heartbeats cause, except as traffic between zones, and their latency of some ten
+microseconds, so failure detection times may differ by that much. Elided heartbeats also keep their phase, where a write
+would postpone the next real one. Real heartbeats to a machine that is down would end their connection every few seconds,
+and with it all other calls between the two machines. With elision, each of those calls waits for the whole of
+``kuafu.keepalive``.
 """
 
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Network
 from feitian_sim.kuafu import Endpoint
+from feitian_sim.paxos.messages import HEADER_BYTES
 
 if TYPE_CHECKING:
     from feitian_sim.replog.group import Group
@@ -74,7 +76,13 @@ class HeartbeatElision:
         due_ns = leader.replica.next_wake_ns
         assert due_ns is not None, "a leader that sends no heartbeats"
         self._since_ns = due_ns
+        exchanges = ((leader.machine, listener.machine, 2 * HEADER_BYTES) for listener in listeners)
+        self._network.elided_traffic.start(self, exchanges, every_ns=self._heartbeat_ns, first_ns=due_ns)
         return True
+
+    def on_batch_sent(self) -> None:
+        """Count no heartbeat for one period, since the leader's batch takes its place."""
+        self._network.elided_traffic.postpone(self)
 
     def is_still_valid(self, leader: ReplicatedLog) -> bool:
         """Whether elision may continue after a change in the data centre."""
@@ -132,4 +140,5 @@ class HeartbeatElision:
         listeners, self._listeners = self._listeners, ()
         if listeners:
             self._group.eliding -= 1
+            self._network.elided_traffic.stop(self)
         return listeners

@@ -507,6 +507,8 @@ class ReplicatedLog:
                 if type(effect.message) is Fetch:  # type: ignore[union-attr]
                     source = self._group.running.get(effect.to, self)  # type: ignore[union-attr]
                     self._catch_up.record_fetch(self.applied, source.applied)
+                elif type(effect.message) is Accept:  # type: ignore[union-attr]
+                    self._elision.on_batch_sent()
                 if effect.after <= self._store.durable:  # type: ignore[union-attr]
                     self._transport.send(self._group.addresses[effect.to], effect.message)  # type: ignore[union-attr]
                 else:

@@ -9,7 +9,8 @@ then explicit until one is answered over a fault-free path.
 
 Elision does not change failure detection times, because heartbeats are scheduled far from the leader's periodic timeout
 scans, compared with a message's latency. Elision has two side effects. The heartbeats' load (20 us of CPU time and 256
-bytes each) is omitted. Changes of their content (disk use) reach the leader together, once per period.
+bytes each) is omitted, except as traffic between zones. Changes of their content (disk use) reach the leader together,
+once per period.
 """
 
 from collections.abc import Callable, Iterable
@@ -30,7 +31,7 @@ class BeatTimes:
     def __init__(self, sim: Simulation, every_ns: int, scan_ns: int, stream: str = "pangu.heartbeat") -> None:
         self._sim = sim
         self._stream = stream
-        self._every_ns = every_ns
+        self.every_ns = every_ns
         self._scan_ns = scan_ns
         self._phases: dict[str, int] = {}
 
@@ -38,7 +39,7 @@ class BeatTimes:
         """Return a server's first heartbeat time: within one period, and away from the leader's timeout scans."""
         phase = self._phases.get(server)
         if phase is None:
-            phase = int(self._sim.stream(self._stream, server).uniform() * self._every_ns)
+            phase = int(self._sim.stream(self._stream, server).uniform() * self.every_ns)
             margin_ns = min(_MARGIN_NS, self._scan_ns // 4)
             into_tick = phase % self._scan_ns
             clear = min(max(into_tick, margin_ns), self._scan_ns - 1 - margin_ns)
@@ -54,12 +55,12 @@ class BeatTimes:
         phase = self.get_phase_ns(server)
         if now_ns < phase:
             return phase
-        return phase + ((now_ns - phase) // self._every_ns + 1) * self._every_ns
+        return phase + ((now_ns - phase) // self.every_ns + 1) * self.every_ns
 
     def compute_last_arrival_ns(self, server: str, now_ns: int, zone_latency_ns: int = 0) -> int:
         """Arrival time of the last heartbeat up to ``now_ns``; negative if none has arrived."""
         way_ns = _WAY_NS + zone_latency_ns
-        return self.compute_next_beat_ns(server, now_ns - way_ns) - self._every_ns + way_ns
+        return self.compute_next_beat_ns(server, now_ns - way_ns) - self.every_ns + way_ns
 
 
 class BeatingServer(Protocol):
@@ -91,8 +92,8 @@ class BeatingServer(Protocol):
         """The latency between the zones of the server and of the leader."""
         ...
 
-    def elide(self, elided: bool) -> None:
-        """Notify the server whether its heartbeats are elided from now on."""
+    def elide(self, elided: bool, times: BeatTimes) -> None:
+        """Notify the server whether its heartbeats, which are due at ``times``, are elided from now on."""
         ...
 
 
@@ -144,7 +145,7 @@ class Heartbeats:
             if timer is not None:
                 timer.cancel()
             if server.name not in self._elided:
-                server.elide(True)
+                server.elide(True, self._times)
             self._elided[server.name] = (server, self._sim.now, server.get_zone_latency_ns())
             self._listener.elide(server.name, True)
 
@@ -188,7 +189,7 @@ class Heartbeats:
             # The leader has already received the explicit heartbeat before the first elided one.
             if arrival_ns > entry[1]:
                 self._listener.record_contact(name, arrival_ns)
-            entry[0].elide(False)
+            entry[0].elide(False, self._times)
             self._listener.elide(name, False)
 
     def _arm(self, server: BeatingServer) -> None:

@@ -22,8 +22,6 @@ MATERIAL_FACTOR = 1.25
 _RETRANSMISSION_S = 0.2
 _ERASURE_S = 0.005
 LINKS = ("nic", "uplink", "core", "zone_link", "fabric", "client_nic", "client_uplink")
-#: The bytes of heartbeats that a server sends and receives each second, as an order of magnitude.
-_HEARTBEAT_BYTES_PER_S = 1_000
 #: From this number of servers, their heartbeats take a noticeable share of a master's core.
 _MANY_SERVERS = 2_000
 
@@ -85,11 +83,6 @@ def _weigh_congestion(run: MeasuredRun, latency_s: float) -> float:
     return weigh_delay(_RETRANSMISSION_S if run.get_utilization(*LINKS) > SATURATED else _ERASURE_S, latency_s)
 
 
-def _has_mostly_heartbeats(run: MeasuredRun) -> bool:
-    heartbeat_bytes = _HEARTBEAT_BYTES_PER_S * run.scenario.cluster.server_count * run.duration_s
-    return len(run.scenario.cluster.zone_names) > 1 and run.get_value("hardware.cross_zone_bytes") < heartbeat_bytes
-
-
 def _has_zones_without_clients(run: MeasuredRun) -> bool:
     cluster = run.scenario.cluster
     machines = cluster.client_config.machines
@@ -125,12 +118,6 @@ GENERAL = (
             run.get_utilization(*LINKS) > SATURATED or (run.get_utilization("disk") > SATURATED and run.has_only_ssds)
         ),
         factor=_weigh_congestion,
-    ),
-    Limitation(
-        "heartbeat-traffic",
-        "hardware.cross_zone_*",
-        "real traffic between zones would be higher: routine heartbeats are not counted",
-        _has_mostly_heartbeats,
     ),
     Limitation(
         "client-zone",

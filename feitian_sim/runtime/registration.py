@@ -11,7 +11,8 @@ from typing import Any, Protocol
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Timer, noop
 from feitian_sim.kuafu import CallError
-from feitian_sim.runtime.heartbeats import Heartbeats
+from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
+from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.server_process import ServerProcess
@@ -175,11 +176,17 @@ class WorkerRegistration:
         if self._process.machine.clock.monotonic_ns - sent_ns <= self._deadline_ns:
             self._heartbeats.on_acknowledged(self)
 
-    def elide(self, elided: bool) -> None:
+    def elide(self, elided: bool, times: BeatTimes) -> None:
         """Notify the endpoint and ``on_elide`` whether this worker's heartbeats are elided from now on."""
+        endpoint = self._process.endpoint
         if elided:
             self._last_seen_at = self.finder.address
-        self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)
+            exchange = endpoint.machine, endpoint.get_machine(self._last_seen_at), 2 * SMALL_MESSAGE_BYTES
+            first_ns = times.compute_next_beat_ns(self.name, endpoint.now_ns)
+            endpoint.elided_traffic.start(self, [exchange], every_ns=times.every_ns, first_ns=first_ns)
+        else:
+            endpoint.elided_traffic.stop(self)
+        endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)
         self.on_elide(elided)
 
     def get_zone_latency_ns(self) -> int:

@@ -57,7 +57,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("coded-later", ["pangu.redundancy=rs-2-1"], WRITES, "pangu.coding.on_write=true"),
     ("direct-path", [FILES % "1GB"], {"pangu.write_bytes_per_s": 1e8, "hardware.busiest_nic_ratio": 1},
      "pangu.client.via_primary=true"),
-    ("heartbeat-traffic", [ZONES], {"hardware.cross_zone_bytes": 1e4}, {"hardware.cross_zone_bytes": 1e9}),
     ("client-zone", [ZONES, PUTS % 1], WRITES, PUTS % 2),
     ("client-zone", [ZONES, PUTS % 8, "cluster.clients.machines=1"], WRITES, "cluster.clients.machines=2"),
     ("heartbeat-load", ["cluster.racks=1000"], {"hardware.busiest_cpu_ratio": 0.1}, "cluster.racks=4"),

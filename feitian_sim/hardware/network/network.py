@@ -16,6 +16,7 @@ from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.facts import DiskAccessed, LinkCrossed, SwitchLost, SwitchRestored
 from feitian_sim.hardware.flows.engine import Accounting, Carried, FlowEngine
 from feitian_sim.hardware.flows.engine import Flow as Flow
+from feitian_sim.hardware.network.elided_traffic import ElidedTraffic
 from feitian_sim.hardware.network.links import THROTTLE, Links
 from feitian_sim.hardware.network.message_faults import MessageInjector
 from feitian_sim.hardware.network.messages import Messenger
@@ -93,6 +94,7 @@ class Network:
         self.is_traced = sim.facts.wants(DiskAccessed) or sim.facts.wants(LinkCrossed)
         self._flows.on_delivered = self._trace if self.is_traced else None
         self.messenger = MeasuredMessenger(self) if measured else Messenger(self)
+        self.elided_traffic = ElidedTraffic(sim)
         self._explicit_until_ns = math.inf
         self._flows.accounting = FlowAccounting() if measured else None
         # For each partition in force: whether it cuts messages from one machine to another, both by index.
@@ -354,8 +356,12 @@ class Network:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         self.messenger.flush_counters()
         carried = self._flows.sum_carried()
-        classes = (*TRAFFIC_CLASSES, ZONE) if self.topology.zone_links else TRAFFIC_CLASSES
-        return {link_class: carried.get(link_class, (0, 0)) for link_class in classes}
+        totals = {link_class: carried.get(link_class, (0, 0)) for link_class in TRAFFIC_CLASSES}
+        if self.topology.zone_links:
+            zone_bytes, energy = carried.get(ZONE, (0, 0))
+            # Each byte leaves one zone and enters another.
+            totals[ZONE] = zone_bytes + 2 * self.elided_traffic.sum_bytes(), energy
+        return totals
 
     def sum_traffic_bytes(self) -> dict[str, int]:
         """Bytes that flows, messages and disks have carried over each class of link so far; reading changes nothing."""
