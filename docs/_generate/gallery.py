@@ -34,6 +34,7 @@ def _entry(scenario: ShippedScenario) -> Iterator[str]:
     yield f"```sh\nfeitian init --example {scenario.id}\nfeitian {command} {scenario.path.name}\n```"
     if scenario.outside_data:
         files = ", ".join(f"`{name}`" for name in scenario.outside_data)
-        yield f"Add `--data DIR`. It needs [published data](../how-to/install.md#get-outside-data) that is not shipped: {files}."
+        link = "[published data](../how-to/install.md#get-outside-data)"
+        yield f"Add `--data DIR`. It needs {link} that is not shipped: {files}."
     for figure in sorted(REPOSITORY.glob(f"results/reference/{scenario.id}/figures/*.svg")):
         yield f"![The figure {figure.stem} of {scenario.id}](../../{figure.relative_to(REPOSITORY).as_posix()})"

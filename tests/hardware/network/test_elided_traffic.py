@@ -17,9 +17,10 @@ def measure_bytes(sections, settings=()):
 
 
 def test_an_idle_group_sends_a_heartbeat_and_an_answer_to_each_other_zone():
-    # Two followers, 150 rounds more, and two messages of 96 bytes.
     idle = "nuwa: {servers: 3, log: {heartbeat: 100ms, election_timeout: 1s}}"
-    assert measure_bytes(idle, ["duration=30s"]) - measure_bytes(idle) == 2 * 150 * 2 * 96
+    # In 16 s, each of two followers has 160 rounds, and each of two remote servers of Zhongkui pings Nuwa 8 times.
+    expected_bytes = 2 * 160 * (96 + 96) + 2 * 8 * (256 + 192)
+    assert measure_bytes(idle, ["duration=31s"]) - measure_bytes(idle) == expected_bytes
 
 
 @pytest.mark.slow
