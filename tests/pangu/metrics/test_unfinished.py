@@ -113,8 +113,8 @@ load: [{{kind: read, name: r, clients: 1, limit: {limit}}}]
 
 def test_the_last_operation_of_a_load_was_to_end():
     last = _limited(2)["pangu.read_latency_s.max"]
-    # 1 GB at 1 Gbit/s, and for each of its 15 chunks a request and 12.7 ms of positioning.
-    assert (float(last), get_upper_bound(last)) == (pytest.approx(8.02 + 15 * 0.0127, abs=0.01), np.inf)
+    # 1 GB at 1 Gbit/s, and for each of its 15 chunks a request of about 0.2 ms and 12.7 ms of positioning.
+    assert (float(last), get_upper_bound(last)) == (pytest.approx(8 + 15 * (0.0002 + 0.0127), abs=0.01), np.inf)
     # The same read of a load that would continue is one of many, and has not lasted for as long as the first.
     assert get_upper_bound(_limited(3)["pangu.read_latency_s.max"]) == float(last)
 
