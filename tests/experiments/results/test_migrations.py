@@ -17,7 +17,7 @@ from feitian_sim.experiments.results.manifest import RESULTS_FORMAT, hash_files
 from feitian_sim.experiments.results.stored_files import read_csv_text, read_document
 from tests.support.old_results import list_fixtures, unpack
 
-V4, V5, V6, V7 = COMMITS = "e6778f4c", "91716b8c2", "6a3958b9c", "8b3df51c2"
+V4, V5, V6, V7, V8 = COMMITS = "e6778f4c", "91716b8c2", "6a3958b9c", "8b3df51c2", "6f8b39eb6"
 RENAMED = {
     "replog.leaderless_s": "nuwa.leaderless_s",
     "replog.elections_count": "nuwa.elections_count",
@@ -71,6 +71,9 @@ def test_every_stored_value_is_loaded_and_the_folder_is_not_changed(commit, stud
     assert not count_values(read_stored(folder, main.name)) - count_values(read_document(main))
     for path in folder.glob("*.csv"):
         header, *rows = csv.reader(path.read_text().splitlines())
+        if commit == V8:
+            # From format 3 on, an apostrophe keeps a spreadsheet from computing a text.
+            rows = [[re.sub("^'=", "=", cell) for cell in row] for row in rows]
         attribute = TABLES.get(path.name, "")
         table = getattr(results, attribute) if hasattr(results, attribute) else load_table(read_csv_text(path))
         assert (list(table.columns), len(table)) == (header, len(rows))
@@ -109,13 +112,14 @@ def test_the_commands_for_results_succeed(commit, study, tmp_path, capsys):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("commit", [V4, V5, V6])
+@pytest.mark.parametrize("commit", [V4, V5, V6, V8])
 def test_runs_of_two_versions_are_compared_under_the_present_ids(commit, tmp_path, capsys):
     old, new = (unpack(each, "platform", tmp_path) for each in (commit, V7))
     assert invoke(["compare", str(old), str(new), "--json"]) is ExitCode.DONE
     metrics = {metric["name"]: metric["variants"] for metric in json.loads(capsys.readouterr().out)["metrics"]}
     stored = {row["name"]: row["value"] for row in read_stored(old, "summary.json")["metrics"]}
-    assert metrics["nuwa.elections_count"][old.name]["value"] == stored["replog.elections_count"]
+    stored_id = "nuwa.elections_count" if commit == V8 else "replog.elections_count"
+    assert metrics["nuwa.elections_count"][old.name]["value"] == stored[stored_id]
     assert len(metrics["nuwa.elections_count"]) == 2
 
 
@@ -128,7 +132,7 @@ def test_the_requests_are_those_in_the_facts(commit, study, kind, tmp_path):
     assert requests["weight"].sum() == (facts["count"].sum() if study == "batched" else len(facts)) > 50
 
 
-@pytest.mark.parametrize(("commit", "version"), [(V4, "0.4.0"), (V5, "0.5.0"), (V6, "0.6.0"), (V7, None)])
+@pytest.mark.parametrize(("commit", "version"), [(V4, "0.4.0"), (V5, "0.5.0"), (V6, "0.6.0"), (V7, None), (V8, None)])
 def test_one_line_says_what_a_version_did_not_store(commit, version, tmp_path):
     results = feitian_sim.load(unpack(commit, "batched", tmp_path))
     lines = [note for note in results.notes if "did not store" in note]

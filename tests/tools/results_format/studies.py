@@ -1,6 +1,7 @@
 """The small studies that fixtures and the description of the format are made from."""
 
 import io
+import os
 import shutil
 import subprocess
 import tarfile
@@ -34,13 +35,21 @@ DESCRIPTION = "format.txt"
 def write_fixture(command: Path, target: Path, with_figures: Collection[str], description: str) -> None:
     """Run all studies with the ``feitian`` command of some version in a temporary folder, and store their results."""
     has_assess = subprocess.run([command, "assess", "--help"], capture_output=True, check=False).returncode == 0
+    # A results folder would record the path of the data folder.
+    environment = {name: value for name, value in os.environ.items() if name != "FEITIAN_DATA"}
     with tempfile.TemporaryDirectory(prefix="study-") as scratch:
         folder = Path(shutil.copytree(SCENARIOS, scratch, dirs_exist_ok=True))
         results = {}
         for study, arguments in (STUDIES if has_assess else STUDIES | EARLIER_STUDIES).items():
             options = ["-j", "1", "-q", "-o", study, *([] if study in with_figures else ["--no-figures"])]
             # Some studies miss an expectation, which is exit code 1.
-            subprocess.run([command, *arguments.split(), *options], cwd=folder, stdout=subprocess.DEVNULL, check=False)
+            subprocess.run(
+                [command, *arguments.split(), *options],
+                cwd=folder,
+                env=environment,
+                stdout=subprocess.DEVNULL,
+                check=False,
+            )
             (results[study],) = (path.parent for path in folder.glob(f"{study}/*/manifest.json"))
         pack(results, target, description)
 
