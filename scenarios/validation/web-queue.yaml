@@ -27,7 +27,7 @@ ace:
       flavour: t-small
       threads: 1
       instances: 10
-      routing: {attempt_timeout: 1h, queue_timeout: 1h}
+      routing: {attempt_timeout: 1h, queue_timeout: 1h, health: {timeout: 1m}}
 
 load:
   - {kind: web, application: queue, arrival: {kind: poisson, rate: 8/s}, visit: 1, timeout: 1h}

@@ -168,7 +168,7 @@ MATRIX = dict([
     loading(FUXI, "fuxi-jobs", f"clients: 1, limit: 1, start: 2s, jobs: [{JOB}]", metric("fuxi.job_completion_s.mean"),
             latency=LONG, end=30),
     loading(FUXI, "fuxi-trace", "format: alibaba-2018, file: jobs.csv", metric("fuxi.job_completion_s.mean"),
-            bandwidth="the trace has no data", nic="the trace has no data", latency=LONG, end=120),
+            **dict.fromkeys(("seek", "bandwidth", "nic"), "the trace has no data"), latency=LONG, end=120),
     loading(FUXI, "fuxi-service", f"{ONE}, writes: 1, warm: 5s, service: {SERVICE}", metric("fuxi.request_latency_s.mean"),
             **COORDINATION, start=5, end=8),
     # Scans, because a single record is small and its block may be on the worker's own machine.
@@ -191,7 +191,7 @@ MATRIX = dict([
     loading(RDS % "{kind: tpcc, warehouses: 10}", "rds-oltp", f"database: db, {ONE}, limit: 8, terminal_waits: false, start: 30s",
             metric("rds.transaction_latency_s.mean"), bandwidth=SMALL, nic=SMALL, start=30, end=36),
     loading(RDS % "{kind: bank}", "rds-bank", f"database: db, {FEW}, start: 30s", metric("rds.transaction_latency_s.mean"),
-            **COORDINATION, start=30, end=36),
+            **COORDINATION, start=30, end=36, settings=("cluster.machine.disk.constant_time=true",)),
     loading(RDS % "{kind: bank}, tables: [{name: lists}]", "rds-append", f"database: db, table: lists, pause: 0s, {FEW}, start: 30s",
             metric("rds.transaction_latency_s.mean"), **COORDINATION | {"nic": RESPONDS}, start=30, end=36),
     # It only reads, and misses a single page. A random seek time for that page would outweigh the slow NIC.

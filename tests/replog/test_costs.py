@@ -111,7 +111,7 @@ def test_installing_a_snapshot_takes_cpu_time_for_each_object():
 RESTART = """
 name: restart
 duration: 30s
-cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 2}}
+cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}}
 faults: [{kind: process-kill, at: 15s, restart_after: 1s, target: {role: %s}}]
 """
 PANGU = """
