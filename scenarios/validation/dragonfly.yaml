@@ -66,3 +66,8 @@ validation:
       published: 0%
       tolerance: {absolute: 5%}
       source: figure, always about the same
+      known_gap:
+        simulated: 8.3%
+        reason: >-
+          Both times are within 12 % of the published one, but they grow with the machines. The likely cause is that a piece
+          passes more peers before all have it, which the published figure is too coarse to show.

@@ -75,9 +75,6 @@ validation:
       published: 891s
       tolerance: 10%
       source: section 5.3
-      known_gap:
-        simulated: 797s
-        reason: the minute that it takes to start the program on all machines is not simulated, nor are stragglers
     - quantity: time with the page cache
       class: calibrated
       metric: fuxi.job_completion_s.max
