@@ -22,4 +22,4 @@ variants:
 show: [fuxi.job_completion_s.max, fuxi.reruns_count]
 expect:
   - fuxi.jobs_finished_count == 1
-  - fuxi.reruns_count <= 16  # Two machines of 20 hold the output of a tenth of the 160 maps.
+  - fuxi.reruns_count <= 24  # A map takes over 2 s, so each of the four lost cores has finished at most six.

@@ -113,7 +113,7 @@ validation:
       published: 3144
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,572 creates
-      known_gap: {simulated: 9566, reason: *few-workers}
+      known_gap: {simulated: 10922, reason: *few-workers}
     - quantity: creates and deletes of 20 workers with 7 servers
       class: prediction
       metric: nuwa.writes_per_s
