@@ -96,7 +96,7 @@ nuwa:
   first_leader:
     rack: r3
   session: 10s
-  extends_sessions: false
+  extends_sessions: true
   elide: true
   value_limit: 1MiB
   request_deadline: 2s
@@ -125,7 +125,6 @@ nuwa:
     quorums: majority
     detects_exit: false
     elide: true
-    nvram: false
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us

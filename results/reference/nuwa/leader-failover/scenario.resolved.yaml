@@ -83,7 +83,7 @@ zhongkui:
 nuwa:
   servers: 5
   session: 10s
-  extends_sessions: false
+  extends_sessions: true
   elide: true
   value_limit: 1MiB
   request_deadline: 2s
@@ -112,7 +112,6 @@ nuwa:
     quorums: majority
     detects_exit: false
     elide: true
-    nvram: false
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us

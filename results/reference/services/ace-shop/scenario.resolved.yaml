@@ -673,7 +673,7 @@ load:
 faults: []
 operations: []
 expect:
-- ace.errors_ratio < 0.08
+- ace.errors_ratio < 0.10
 - ace.page_latency_s.p50 < 200ms
 show: []
 expected_failures: []

@@ -376,7 +376,8 @@ ots:
     catalogue: 30s
 components: {}
 load:
-- operationcount: 0
+- table: usertable
+  operationcount: 0
   fieldcount: 10
   fieldlength: 100
   readallfields: true
@@ -400,7 +401,6 @@ load:
     rate: 250.0/s
   ramp: 0s
   kind: ycsb
-  table: usertable
   workload: a
   processes: 8
 faults:

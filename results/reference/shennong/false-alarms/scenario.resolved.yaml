@@ -15,7 +15,7 @@ cluster:
     cores: 24
     memory: 96GiB
     disks: 1
-    disk: hdd-2tb
+    disk: ssd-1tb
     nic: 10Gbit/s
     power:
       watts: ibm-x3550-m3
@@ -81,7 +81,7 @@ zhongkui:
 nuwa:
   servers: 1
   session: 10s
-  extends_sessions: false
+  extends_sessions: true
   elide: true
   value_limit: 1MiB
   request_deadline: 2s
@@ -110,7 +110,6 @@ nuwa:
     quorums: majority
     detects_exit: false
     elide: true
-    nvram: false
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
