@@ -6,7 +6,7 @@ from dataclasses import replace
 import numpy as np
 import pandas as pd
 import pytest
-import yaml
+from ruamel.yaml import YAML
 
 import feitian_sim
 from feitian_sim.kernel.measures.metric import Tables
@@ -60,7 +60,7 @@ faults:
 @pytest.fixture
 def run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    return lambda text: feitian_sim.run(yaml.safe_load(text))
+    return lambda text: feitian_sim.run(YAML(typ="safe").load(text))
 
 
 def create_mixed_requests(start_s, end_s, ops, failed=False, fault_s=None):
