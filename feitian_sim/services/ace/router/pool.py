@@ -181,28 +181,20 @@ class Pool:
                 is_remote = self._endpoint.get_machine(address).zone != self._endpoint.machine.zone
                 target = Target(address, Health(self._routing.health), is_remote=is_remote)
                 self._targets[address] = target
-                self._check(target)
+                name, every_ns = self._config.name, self._routing.health.every
+                self._poll(target, m.Check(name), every_ns, self._on_health_checked)
                 if self._config.scale is not None and self._config.scale.cpu is not None:
-                    self._scrape(target)
+                    self._poll(target, m.ReadCpuTime(name), max(self._window_ns, every_ns), self._on_scraped)
         self._changed()
 
-    def _check(self, target: Target) -> None:
-        """Health-check an instance now, and periodically until it is removed."""
+    def _poll(
+        self, target: Target, message: m.Check | m.ReadCpuTime, every_ns: int, on_reply: Callable[[Target, Any], None]
+    ) -> None:
+        """Send ``message`` to an instance now, and periodically until it is removed. A failed call's reply is None."""
         if target.is_known:
-            health = self._routing.health
-            checked = partial(self._on_health_checked, target)
-            message = m.Check(self._config.name)
-            self._endpoint.call(target.address, message, health.timeout, checked, lambda _: checked(None))
-            self._owner.call_later(health.every, self._check, target)
-
-    def _scrape(self, target: Target) -> None:
-        """Read an instance's CPU time now, and once in each window until it is removed."""
-        if target.is_known:
-            health = self._routing.health
-            scraped = partial(self._on_scraped, target)
-            message = m.ReadCpuTime(self._config.name)
-            self._endpoint.call(target.address, message, health.timeout, scraped, lambda _: scraped(None))
-            self._owner.call_later(max(self._window_ns, health.every), self._scrape, target)
+            replied = partial(on_reply, target)
+            self._endpoint.call(target.address, message, self._routing.health.timeout, replied, lambda _: replied(None))
+            self._owner.call_later(every_ns, self._poll, target, message, every_ns, on_reply)
 
     def _on_scraped(self, target: Target, reply: m.CpuTime | None) -> None:
         if reply is None:

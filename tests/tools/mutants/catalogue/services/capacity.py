@@ -12,7 +12,7 @@ _PAGES, _INSTANCES, _DATABASES = (f"scenarios/check/{name}.yaml" for name in ("p
 
 MUTANTS: tuple[Mutant, ...] = (
     Mutant("CAP-01", "an instance that has become unhealthy is never probed again", "generic", ("AC9",),
-           edit(Pool._check, "if target.is_known:",
+           edit(Pool._poll, "if target.is_known:",
                 "if target.is_known and (target.health.is_healthy or target.health._is_new):"), _PAGES),
     Mutant("CAP-02", "passed checks do not bring an unhealthy instance back", "generic", ("AC9",),
            edit(Health.record_check, "else self._config.rise", "else 1 << 30"), _PAGES),
