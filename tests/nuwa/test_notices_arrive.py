@@ -77,3 +77,18 @@ def test_the_later_read_has_seen_it_all(story: _Story):
     story.answer(1.8, 1, 37)
     with pytest.raises(InvariantViolated, match="watch 3"):
         story.end()
+
+
+def test_a_watch_of_a_later_session_is_not_held_to_the_read_of_an_earlier_one_with_its_number(story: _Story):
+    story.watch(1, 1)
+    story.answer(1.1, 1, 37)
+    story.notice(1.2, 1)
+    story.watch(3, 1)
+    assert story.owes() == []
+
+
+@pytest.mark.parametrize("kind", ["get", "stat", "names", "values"])
+def test_the_watch_of_every_kind_of_read_is_checked(story: _Story, kind: str):
+    story.watch(1, 1)
+    story.notify(1.1, Operation("c", kind, "/f", _S, "", 37))
+    assert story.owes() == [1]

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.nuwa.invariants.tree_model import TreeModel
+from feitian_sim.nuwa.messages import READ_KINDS
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -16,7 +17,6 @@ if TYPE_CHECKING:
 #: Results that show the state of the tree.
 _REPORTING = ("", "no-node", "exists", "bad-version", "not-empty")
 _TRUE_RATE_PPB = 1_000_000_000
-_READS = ("get", "stat", "names", "values")
 
 
 class _ResourceTouched(Protocol):
@@ -123,7 +123,7 @@ class AnswersAreTrue(Invariant):
     def _on_answer_delivered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
         model, kind, key = self._model, fact.op.removeprefix("fresh "), (fact.session, fact.number)
         what = f"{fact.op} {fact.path} of session {fact.session}"
-        if kind in _READS:
+        if kind in READ_KINDS:
             if fact.error not in _REPORTING:
                 return
             expected = model.read(kind, fact.path, fact.zxid)
@@ -192,7 +192,7 @@ class ReadsNeverGoBack(Invariant):
         if fact.error not in _REPORTING:
             return
         reported = self._reported.setdefault(fact.owner, [])
-        if fact.op.removeprefix("fresh ") in _READS:
+        if fact.op.removeprefix("fresh ") in READ_KINDS:
             self.evaluated += 1
             # An answer at the same instant as the call may have come after the call.
             known = next((zxid for since_ns, zxid in reversed(reported) if since_ns < fact.start_ns), 0)
@@ -297,7 +297,7 @@ class NoticeBeforeEffect(Invariant):
     @on("nuwa.answered")
     def _on_answer_delivered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
         # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
-        if fact.op not in _READS or fact.error not in _REPORTING or fact.session in self._over:
+        if fact.op not in READ_KINDS or fact.error not in _REPORTING or fact.session in self._over:
             return
         self._since[fact.session, fact.number] = fact.zxid
         for number, watch in self._open.get(fact.session, {}).items():

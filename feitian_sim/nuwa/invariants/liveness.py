@@ -8,6 +8,7 @@ from feitian_sim.checking.invariant import on
 from feitian_sim.checking.liveness import AnsweredAgain, BoundedLiveness, Recoverable
 from feitian_sim.kernel import Fact
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
+from feitian_sim.nuwa.messages import READ_KINDS
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -154,11 +155,13 @@ class NoticesArrive(BoundedLiveness):
         _, is_server, machine = fact.owner.partition("@")
         if fact.what != "below" and (not is_server or machine in self._core):
             self._waiting[fact.owner, fact.number] = fact
+            # Each session numbers its watches from 1.
+            self._since.pop((fact.owner, fact.number), None)
             self._requested.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
     @on("nuwa.operation")
     def _on_operation(self, now_ns: int, fact: facts.Operation) -> None:
-        if fact.op not in ("get", "stat", "names"):
+        if fact.op not in READ_KINDS:
             return
         number = self._requested.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
         if number is None:
