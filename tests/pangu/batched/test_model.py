@@ -100,6 +100,9 @@ def test_batches_repair_what_single_clones_do_in_the_same_time(case, limits, tol
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     # Rebuilds end in waves 3.7 s apart. A few copies can move a quantile by half a wave, and one their end by a wave.
     slack_s = {"p50": 1.9, "p95": 1.9, "max": 3.7} if "redundancy" in pangu else {}
+    if not limits:
+        # Chance decides whether one more copy, of 64 MiB at 50 MB/s, follows the last wave.
+        slack_s.setdefault("max", 1.35)
     for name in TIMES:
         explicit_s, batched_s = explicit[f"pangu.{name}"], batched[f"pangu.{name}"]
         assert batched_s == pytest.approx(explicit_s, rel=tolerance, abs=slack_s.get(name.rpartition(".")[2], 0)), name
