@@ -315,13 +315,13 @@ class LoadRequests:
 
         Arrivals that were dropped have no operation. Each operation gets its share of them, spread evenly over time.
         """
-        ops = self.op
-        is_dropped = load & (ops == "") & self.failed
+        ops, codes = _encode(self.op)
+        is_dropped = load & (ops == "")[codes] & self.failed
         dropped = np.flatnonzero(is_dropped)
         issued = load & ~is_dropped
         pauses = {}
-        for op in sorted(set(_apply_mask(ops, issued))) or [""]:
-            chosen = issued & (ops == op)
+        for op in sorted(ops[np.unique(codes[issued])]) or [""]:
+            chosen = issued & (ops == op)[codes]
             share = self.count(chosen) / self.count(issued) if issued.any() else 1.0
             chosen[dropped[np.diff(np.floor(share * np.arange(len(dropped) + 1))) > 0]] = True
             if (pause := self._find_pause(chosen)) is not None:
@@ -330,17 +330,22 @@ class LoadRequests:
 
     def _find_pause(self, chosen: Column) -> Pause | None:
         answered = chosen & self.answered
-        served_s, start_s, end_s = self.end_s[answered], _apply_mask(self.start_s, chosen), self.end_s[chosen]
-        end_s[self.in_flight[chosen]] = np.inf
+        served_s, start_s, end_s = (
+            self.end_s[answered],
+            _apply_mask(self.start_s, chosen),
+            _apply_mask(self.end_s, chosen),
+        )
+        # A request in flight leaves the same pause as one that fails at the end of the run.
+        has_failed = (self.failed | self.in_flight)[chosen]
         if not isinstance(self.spread_s, np.ndarray):
             served_s.sort()
-            return find_longest_pause(served_s, start_s, end_s, self.failed[chosen], self.tables)
+            return find_longest_pause(served_s, start_s, end_s, has_failed, self.tables)
         # A histogram with an answer counts as served throughout its interval.
         spread_s = self.spread_s[answered]
         intervals = set(zip((served_s - spread_s).tolist(), (served_s + spread_s).tolist(), strict=True))
         from_s, until_s = np.array(merge_intervals(intervals), dtype=np.float64).reshape(-1, 2).T
         start_s = start_s - self.spread_s[chosen]
-        return find_longest_pause(from_s, start_s, end_s, self.failed[chosen], self.tables, until_s)
+        return find_longest_pause(from_s, start_s, end_s, has_failed, self.tables, until_s)
 
     def _mask_each_load(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
@@ -367,11 +372,16 @@ def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column
     return failed
 
 
-def _compress(column: Column) -> Callable[[], Column]:
-    """Return a function that rebuilds a column of few different strings from codes of one or two bytes each."""
+def _encode(column: Column) -> tuple[Column, Column]:
+    """Return the few different strings of a column, and the index of each row's string in one or two bytes."""
     numbers = {text: number for number, text in enumerate(dict.fromkeys(column))}
     codes = np.fromiter(map(numbers.__getitem__, column), np.min_scalar_type(len(numbers)), len(column))
-    texts = np.array(list(numbers), dtype=object)
+    return np.array(list(numbers), dtype=object), codes
+
+
+def _compress(column: Column) -> Callable[[], Column]:
+    """Return a function that rebuilds a column of few different strings from its codes."""
+    texts, codes = _encode(column)
     return lambda: texts[codes]
 
 
