@@ -25,7 +25,7 @@ from tests.tools.examples import examples
 from tests.tools.on_request import ON_REQUEST
 
 #: The CPU minutes of all steps together.
-BUDGET_MINUTES = 120
+BUDGET_MINUTES = 270
 
 
 def read_version(checkout: Path) -> str:
@@ -64,10 +64,10 @@ STEPS: Mapping[str, Step] = {
     "checks": Step(
         ("make", "checks", f"ARGS=--seeds 3 --seed {_FIRST_CHECK_SEED}"), _list_scenarios("check"), minutes=12
     ),
-    "tests": Step(("make", "test-release"), needs_data=True, minutes=14),
-    "examples": Step(("make", "examples"), list(examples()), needs_data=True, minutes=26),
+    "tests": Step(("make", "test-release"), needs_data=True, minutes=80),
+    "examples": Step(("make", "examples"), list(examples()), needs_data=True, minutes=50),
     "determinism": Step(("make", "determinism"), minutes=3),
-    "validate": Step(("make", "validate"), _list_scenarios("validation"), needs_data=True, minutes=32),
+    "validate": Step(("make", "validate"), _list_scenarios("validation"), needs_data=True, minutes=80),
 }
 
 
