@@ -52,3 +52,21 @@ def test_the_master_learns_of_resources_that_change_during_a_registration(harnes
     worker.kill()
     harness.wait(3)
     assert harness.controller.registry.hosts[name].held == host.held
+
+
+def test_a_host_that_loses_one_of_two_workers_keeps_only_the_instances_that_fit(harness: InstanceHarness):
+    names = [harness.run()]
+    host = harness.cell.hosts[harness.host_of(names[0])]
+    room = host.held[0] // 1000 // harness.controller.instances[names[0]].cores
+    worker = harness.sim.owner("another worker")
+    host.open(worker, *host.held)
+    harness.wait(1)
+    while len(host.guests) <= room:
+        names.append(harness.run())
+        if harness.host_of(names[-1]) != host.machine.name:
+            harness.do(harness.client.migrate(names[-1], host.machine.name))
+    worker.kill()
+    assert len(host.guests) == room
+    harness.wait(3)
+    running = [name for each in harness.cell.hosts.values() for name, guest in each.guests.items() if guest.is_up]
+    assert sorted(running) == sorted(names)
