@@ -1,6 +1,6 @@
 """Messages between Nuwa's clients and servers."""
 
-from typing import Literal, get_args
+from typing import Literal
 
 from feitian_sim.kernel import record
 from feitian_sim.nuwa.commands import Change, Command, EndSession, Multi, OpenSession
@@ -11,7 +11,6 @@ from feitian_sim.nuwa.watches import Watch
 #: Servers of the cell: the number and address of each.
 Servers = tuple[tuple[int, str], ...]
 ReadKind = Literal["get", "stat", "names", "values"]
-READ_KINDS = get_args(ReadKind)
 
 
 @record

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.nuwa.invariants.tree_model import TreeModel
-from feitian_sim.nuwa.messages import READ_KINDS
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -17,6 +16,7 @@ if TYPE_CHECKING:
 #: Results that show the state of the tree.
 _REPORTING = ("", "no-node", "exists", "bad-version", "not-empty")
 _TRUE_RATE_PPB = 1_000_000_000
+READ_KINDS = ("get", "stat", "names", "values")
 
 
 class _ResourceTouched(Protocol):

@@ -7,8 +7,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import on
 from feitian_sim.checking.liveness import AnsweredAgain, BoundedLiveness, Recoverable
 from feitian_sim.kernel import Fact
-from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
-from feitian_sim.nuwa.messages import READ_KINDS
+from feitian_sim.nuwa.invariants.coordination import READ_KINDS, TreeIsAsCommanded
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
